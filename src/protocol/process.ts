@@ -383,7 +383,7 @@ export type ProcessRow = ClusterStatus["processes"][number];
 export type ProcessEvent = EventOf<typeof processEvents> | FeatureEvent | RequestEvent;
 
 /**
- * The fields of one line of the access log, which docs/operate/monitoring.md#exact-rules explains. Undefined fields are left out of the
+ * The fields of one line of the access log, which docs/operate/monitoring.md#the-access-log explains. Undefined fields are left out of the
  * line.
  */
 export interface RequestRecord {

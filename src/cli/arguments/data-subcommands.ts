@@ -117,7 +117,7 @@ export const dataSubcommands = {
       ),
       undo: texts(
         "WHAT",
-        "an order that was shipped, refunded or cancelled after the restored moment normally stays so. To undo such changes, give their kind (cancellations, returns, refunds, payments or fulfillments), the order's number, or the id of the archived market that made them; may be repeated",
+        "an order that was shipped, refunded or cancelled after the restored moment normally stays so. To undo such changes, give their kind (cancellations, returns, refunds, payments, movements or fulfillments), the order's number, or the id of the archived market that made them; may be repeated",
       ),
       staging: toggle(
         "make a test copy that cannot harm the original: it has no webhooks, ignores --log, and refuses --archive",

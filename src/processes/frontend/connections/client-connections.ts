@@ -209,7 +209,7 @@ export class ClientConnections {
     if (nowMs - this.#lastWarningMs < httpLimits.refusalWarningEveryMs) return;
     this.#lastWarningMs = nowMs;
     this.#warn(
-      `${this.max} connections are open, and new ones are refused. The limit depends on the limit on open files, \`ulimit -n\`; see docs/operate/deploy.md#exact-rules.`,
+      `${this.max} connections are open, and new ones are refused. The limit depends on the limit on open files, \`ulimit -n\`; see docs/operate/deploy.md#connections.`,
     );
   }
 }

@@ -252,7 +252,7 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
         : `Start this market with ${engineFlagOf(parsed.file)}${isExternalEngine(engine) ? "://HOST (or --join, if this host joined it)" : ` and without ${requested.engine === "course" ? "--protocol" : "--join"}`}, or create a new one with another --data DIR.`,
       ...(engine === "embedded" && isExternalEngine(requested.engine ?? engine)
         ? [
-            "To keep its log in etcd or PostgreSQL, restore it with --log: see docs/operate/several-machines.md#exact-rules.",
+            "To keep its log in etcd or PostgreSQL, restore it with --log: see docs/operate/several-machines.md#move-an-existing-market.",
           ]
         : []),
     );
