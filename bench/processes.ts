@@ -54,6 +54,12 @@ export function processorSeconds(pids: readonly number[]): number {
   return userSeconds + systemSeconds;
 }
 
+/** Returns the processor time of this process's children that have exited. */
+export function endedChildrenSeconds(): number {
+  const fields = readStatFields(process.pid) ?? [];
+  return (Number(fields[13] ?? 0) + Number(fields[14] ?? 0)) / ticksPerSecond;
+}
+
 /** Returns the processor time used so far by the main thread of a process. */
 export function mainThreadSeconds(pid: number): number {
   const fields = readStatFields(`${pid}/task/${pid}`) ?? [];

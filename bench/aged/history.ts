@@ -24,7 +24,7 @@ export interface History {
 /** One of this many holds is abandoned, and one of this many orders has each of the other events. */
 const oneIn = { abandonedHold: 10, parcel: 10, refund: 50, cashPayment: 50, erasure: 5_000 } as const;
 const parcelsPerImport = 10_000;
-export const refundMinor = 50;
+const refundMinor = 50;
 
 async function addOrderEvents(shop: Shop, checkouts: number): Promise<History> {
   const parcels = checkouts / oneIn.parcel;

@@ -1,4 +1,4 @@
-/** Everything that reads a market's history. Each job compares its result with what the market is known to contain. */
+/** Everything that reads a market's whole history; `bench/reads` has the other reads. Each job compares its result with what the market is known to contain. */
 import assert from "node:assert/strict";
 import { existsSync, rmSync } from "node:fs";
 import { type Answer, call, dataOf } from "../../lab/harness/http.ts";
@@ -6,7 +6,7 @@ import type { Market, MarketOptions } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { countOrders } from "../../test/proof/large-market.ts";
 import { type Data, type Shop, token } from "../delay-shop.ts";
-import { type History, refundMinor } from "./history.ts";
+import type { History } from "./history.ts";
 import { checkDeep, jobTimeoutMs, runSubcommand } from "./subcommands.ts";
 
 interface JobContext extends History {
@@ -22,8 +22,6 @@ export interface Job {
 }
 
 export const marketOptions: MarketOptions = { standalone: true, environment: { BAZAAR_TOKEN: token } };
-/** Jobs that take milliseconds are repeated this many times. */
-const repetitions = 20;
 const pageSize = 50;
 
 const start = ({ market }: JobContext): Promise<number> => market.up(marketOptions);
@@ -106,14 +104,6 @@ function read(market: Market, path: string): Promise<Answer> {
   return eventually(`an answer to ${path}`, request, jobTimeoutMs);
 }
 
-/** Requests the report of the three days around the first order. */
-async function report({ market, shop, orders, refunds }: JobContext, by: "day" | "hour"): Promise<void> {
-  const day = await daysFromFirstOrder(shop);
-  const answer = await read(market, `/reports/sales?by=${by}&from=${day(-1)}&to=${day(1)}`);
-  const total = dataOf(answer).total as Data;
-  assert.deepEqual([total.orders, total.refundedMinor], [orders, refunds * refundMinor]);
-}
-
 /** Follows a list until it has filled a page or has ended, as the back office does. Resolves to the number of rows. */
 async function countListed(market: Market, path: string): Promise<number> {
   let rows = 0;
@@ -127,13 +117,12 @@ async function countListed(market: Market, path: string): Promise<number> {
 }
 
 /** `rowsByPath` has the number of rows that each list must show. */
-const listJob = (name: string, rounds: number, rowsByPath: Readonly<Record<string, number>>): Job => ({
+const listJob = (name: string, rowsByPath: Readonly<Record<string, number>>): Job => ({
   name,
   prepare: start,
   async run({ market }) {
-    for (let i = 0; i < rounds; i++)
-      for (const [path, rows] of Object.entries(rowsByPath))
-        assert.equal(await countListed(market, path), rows, path);
+    for (const [path, rows] of Object.entries(rowsByPath))
+      assert.equal(await countListed(market, path), rows, path);
   },
 });
 
@@ -153,29 +142,9 @@ export const jobs: readonly Job[] = [
   exportJob("movements", ({ orders, parcels }) => 2 * orders + parcels),
   monthExportJob("payments", ({ orders, refunds }) => orders + refunds),
   monthExportJob("cash-book", ({ cashPayments }) => cashPayments),
-  {
-    name: "reports",
-    prepare: start,
-    async run(context) {
-      for (let i = 0; i < repetitions; i++) await report(context, i % 2 === 0 ? "day" : "hour");
-    },
-  },
-  listJob("lists", repetitions, {
-    "/orders?after=0": pageSize,
-    "/orders?name=item 1": pageSize,
-    "/orders?fulfillment=fulfilled": pageSize,
-    "/orders?fulfillment=partial": 0,
-    "/orders?customer=nobody": 0,
-    "/to-ship?after=0": pageSize,
-    "/holds?after=0": 0,
-    "/changes?after=0": pageSize,
-    "/stocks?sort=sales": 1,
-  }),
-  listJob("searches", 1, {
+  listJob("searches", {
     "/orders?q=High Street": pageSize,
     "/orders?q=no such text": 0,
-    "/orders?status=cancelled": 0,
-    "/orders?owed=true": 0,
   }),
   {
     name: "erasure",

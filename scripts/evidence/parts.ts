@@ -28,6 +28,7 @@ export function evidenceParts(version: string): Parts {
     "host-failover": "bench/failover/run.ts --log etcd --log postgres --faults 3 --against 1.0",
     experiments: "scripts/plots.ts",
     "long-sale": "bench/long-sale/run.ts --plot docs/plots/long-sale.svg",
+    reads: "bench/reads/run.ts --keep data-reads --short",
     ...agedParts(version),
     "leader-kills": "test/proof/run.ts leader-kills --kills 200",
     // Without --from, the simulator draws its first seed, and prints it.
