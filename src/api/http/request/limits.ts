@@ -111,6 +111,13 @@ export const listLimits = {
 export const changeFeedLimits = {
   /** Maximum number of concurrent change feed requests, most of which are long polls. Further ones get a 503. */
   concurrent: 200,
+  /**
+   * How many of them ask a replica for a page at once. Every new position wakes all long polls, and they would fill the
+   * replica's queue of lists.
+   */
+  pagesAtOnce: 4,
+  /** A request that has waited this long for its turn gets 503, because the page would come too late. */
+  turnWaitMs: 2_000,
   /** The longest time that a reader may wait for changes. */
   waitSeconds: 30,
   /**
@@ -132,8 +139,10 @@ export const changeFeedLimits = {
 
 /** Limits on exports of whole tables. */
 export const exportLimits = {
-  /** Maximum number of exports at once. Further ones are refused with 503. */
-  concurrent: 2,
+  /** A new export gets 503 while this many are being produced. One that waits for its client does not count. */
+  producing: 2,
+  /** A new export gets 503 while this many are unfinished. Each holds one page in memory. */
+  open: 8,
   rowsPerPage: 1_000,
   /** The number of items that always fits into one answer from a catalog, however long their text fields are. */
   itemsPerPage: 400,

@@ -81,6 +81,9 @@ export class ChangeReads {
   readonly #lease: HeldLease;
   readonly #pageRenderer: ListRenderer;
   #activeReadCount = 0;
+  #requestedPageCount = 0;
+  /** The reads that wait for their turn to request a page, oldest first. */
+  readonly #queue: { read: PendingChangesRead; freshness: Freshness; queuedMs: number }[] = [];
   #isStopping = false;
   #isDraining = false;
 
@@ -136,10 +139,25 @@ export class ChangeReads {
   }
 
   #requestPage(read: PendingChangesRead, freshness: Freshness): void {
-    const { replicas, now } = this.#services;
-    const deadlineMs = now() + requestTimeouts.readDeadlineMs;
-    const query = { ...read.query, withinMs: requestTimeouts.readDeadlineMs };
-    replicas.askList(query, freshness, deadlineMs, (found) => {
+    this.#queue.push({ read, freshness, queuedMs: this.#services.now() });
+    this.#startTurns();
+  }
+
+  #startTurns(): void {
+    while (this.#requestedPageCount < changeFeedLimits.pagesAtOnce) {
+      const turn = this.#queue.shift();
+      if (turn === undefined) return;
+      if (this.#services.now() - turn.queuedMs > changeFeedLimits.turnWaitMs) failRead(turn.read.http);
+      else this.#askReplica(turn.read, turn.freshness, turn.queuedMs + requestTimeouts.readDeadlineMs);
+    }
+  }
+
+  #askReplica(read: PendingChangesRead, freshness: Freshness, deadlineMs: number): void {
+    const query = { ...read.query, withinMs: Math.ceil(deadlineMs - this.#services.now()) };
+    this.#requestedPageCount++;
+    this.#services.replicas.askList(query, freshness, deadlineMs, (found) => {
+      this.#requestedPageCount--;
+      this.#startTurns();
       const { item, prices } = query;
       if (item === undefined || prices === "only" || found.kind === "failed" || found.next === undefined)
         return this.#handlePage(read, freshness, found);

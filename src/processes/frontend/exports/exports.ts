@@ -32,7 +32,7 @@ export class Exports implements Exporter {
   readonly #context: ChangeContext;
   readonly #services: ReadServices;
   readonly #market: string;
-  #runningExports = 0;
+  readonly #openExports = new Set<NodeHttpContext>();
 
   constructor(context: ChangeContext, services: ReadServices, market: string) {
     this.#context = context;
@@ -45,9 +45,11 @@ export class Exports implements Exporter {
     table: TableTextGenerator<Options>,
     options: Options & ExportOptions,
   ): void {
-    if (this.#runningExports >= exportLimits.concurrent) return respondProblem(http, tooManyListRequests);
-    this.#runningExports++;
-    void this.#send(table, http, options).finally(() => this.#runningExports--);
+    const producing = [...this.#openExports].filter(({ response }) => !response.writableNeedDrain);
+    if (producing.length >= exportLimits.producing || this.#openExports.size >= exportLimits.open)
+      return respondProblem(http, tooManyListRequests);
+    this.#openExports.add(http);
+    void this.#send(table, http, options).finally(() => this.#openExports.delete(http));
     return undefined;
   }
 

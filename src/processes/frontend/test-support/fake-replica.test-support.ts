@@ -346,8 +346,11 @@ export class FakeReplica {
   questions = 0;
   /** The number of read requests that asked for a list of orders. */
   lists = 0;
-  /** If true, queries for lists of orders stay unanswered until the test calls `releaseLists`. */
+  /** If true, queries of the kind `listKind` stay unanswered until the test calls `releaseLists`. */
   holdsLists = false;
+  listKind: ReadRequest["query"]["kind"] = "orders";
+  /** How many queries have been held so far. One withheld answer may be for several. */
+  heldQueries = 0;
   readonly #heldListAnswers: (() => void)[] = [];
   /** The number of read requests that asked for the latest state, which only a leader can confirm. */
   barrierCount = 0;
@@ -470,8 +473,9 @@ export class FakeReplica {
   }
 
   #handleReads(connection: Connection, questions: readonly ReadRequest[]): void {
-    const lists = questions.filter(({ query }) => query.kind === "orders");
+    const lists = questions.filter(({ query }) => query.kind === this.listKind);
     if (this.holdsLists && lists.length > 0) {
+      this.heldQueries += lists.length;
       this.#heldListAnswers.push(() => this.#answerReads(connection, lists));
       this.#answerReads(
         connection,
@@ -482,7 +486,7 @@ export class FakeReplica {
 
   #answerReads(connection: Connection, questions: readonly ReadRequest[]): void {
     this.questions += questions.length;
-    this.lists += questions.filter(({ query }) => query.kind === "orders").length;
+    this.lists += questions.filter(({ query }) => query.kind === this.listKind).length;
     this.barrierCount += questions.filter(({ freshness }) => freshness.kind === "latest").length;
     if (this.silent) return;
     const answered = this.lags ? questions.filter(({ freshness }) => freshness.kind === "stale") : questions;
