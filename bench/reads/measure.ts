@@ -1,6 +1,7 @@
 /** Times reads on running copies of the kept shops. */
 import { cpSync } from "node:fs";
 import { join } from "node:path";
+import { present } from "../../src/lib/assert.ts";
 import { median } from "../numbers.ts";
 import { endedChildrenSeconds } from "../processes.ts";
 import { TemporaryDirectory } from "../temporary-directory.ts";
@@ -10,8 +11,12 @@ import { TimedMarket } from "./timed-market.ts";
 
 export interface Cost {
   readonly processorMs: number;
+  /** Of the first round, which may have found the market's caches empty. */
+  readonly firstMs: number;
   readonly characters: number;
 }
+
+type Round = Omit<Cost, "firstMs"> & { readonly totalMs: number };
 
 /** A round repeats a read until it has used `roundMs`. Rounds end early when one shop has used `readMs` for the read. */
 const effort = { rounds: 15, roundMs: 5, readMs: 300 } as const;
@@ -59,7 +64,7 @@ export class RunningShop {
     return (await this.#running.processorMs()) + 1_000 * endedChildrenSeconds();
   }
 
-  async timeRound(attempt: Attempt): Promise<Cost & { readonly totalMs: number }> {
+  async timeRound(attempt: Attempt): Promise<Round> {
     const beforeMs = await this.#processorMs();
     for (let count = 1; ; count++) {
       const characters = await attempt();
@@ -74,28 +79,29 @@ export class RunningShop {
   }
 }
 
-/** Returns the median cost in each shop. The shops take turns and restart together, so that all are equally warm. */
-export async function measureRead(read: Read, shops: readonly RunningShop[]): Promise<readonly Cost[]> {
+/**
+ * Returns the median cost in each shop. The shops take turns and restart together, so that all are equally warm. The first
+ * third of the rounds is left out, because it pays for compiling code and filling caches. Only with `isSlowReadRepeated`
+ * does a read that uses up its time at once get a second round.
+ */
+export async function measureRead(
+  read: Read,
+  shops: readonly RunningShop[],
+  isSlowReadRepeated: boolean,
+): Promise<readonly Cost[]> {
   if (shops.some((shop) => shop.needsStart)) await Promise.all(shops.map((shop) => shop.start()));
   const runs = await Promise.all(
-    shops.map(async (shop) => ({
-      shop,
-      attempt: await read.prepare(shop.context),
-      rounds: [] as Cost[],
-      usedMs: 0,
-    })),
+    shops.map(async (shop) => ({ shop, attempt: await read.prepare(shop.context), rounds: [] as Round[] })),
   );
-  for (let round = 0; round < effort.rounds && runs.every(({ usedMs }) => usedMs < effort.readMs); round++)
-    for (const run of runs) {
-      const cost = await run.shop.timeRound(run.attempt);
-      run.rounds.push(cost);
-      run.usedMs += cost.totalMs;
-    }
+  const hasTimeLeft = ({ rounds }: { readonly rounds: readonly Round[] }): boolean =>
+    rounds.slice(isSlowReadRepeated ? 1 : 0).reduce((sum, { totalMs }) => sum + totalMs, 0) < effort.readMs;
+  for (let round = 0; round < effort.rounds && runs.every(hasTimeLeft); round++)
+    for (const { shop, attempt, rounds } of runs) rounds.push(await shop.timeRound(attempt));
   return runs.map(({ rounds }) => {
-    // The first rounds also pay for compiling the code.
-    const warm = rounds.slice(Math.floor(rounds.length / 3));
+    const warm = rounds.slice(Math.round(rounds.length / 3));
     return {
       processorMs: median(warm.map(({ processorMs }) => processorMs)),
+      firstMs: present(rounds[0], "a round").processorMs,
       characters: median(warm.map(({ characters }) => characters)),
     };
   });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { formatReport, type Result } from "./report.ts";
 
-const cost = (processorMs: number) => ({ processorMs, characters: 10 });
+const cost = (processorMs: number) => ({ processorMs, firstMs: 50, characters: 10 });
 const result = (name: string, youngMs: number, oldMs: number, baseMs: number): Result => ({
   name,
   young: cost(youngMs),

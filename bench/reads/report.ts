@@ -50,6 +50,7 @@ export function formatReport(
     [result.young, result.old].map(({ characters }) => formatInteger(characters)).join(" / "),
     ...[result.young, result.old].map(({ processorMs }) => formatSignificant(processorMs)),
     `${formatSignificant(growthOf(result))}${growsTooFast(result) ? " **too high**" : ""}${mayScan(result) ? " (may scan)" : ""}`,
+    formatSignificant(result.old.firstMs),
     formatSignificant(result.base?.processorMs ?? Number.NaN),
     `${formatSignificant(speedUpOf(result))}${isTooSlow(result) ? " **too low**" : ""}`,
   ];
@@ -61,7 +62,12 @@ export function formatReport(
     );
   const headings = ["read", "characters of the answers", ...days.map((age) => `ms at ${age} days`), "growth"];
   const table = markdownTable(
-    [...headings, `ms of ${release} at ${days.at(-1)} days`, "speed-up"],
+    [
+      ...headings,
+      `first round at ${days.at(-1)} days`,
+      `ms of ${release} at ${days.at(-1)} days`,
+      "speed-up",
+    ],
     shown.map(cellsOf),
   );
   const growing = results.filter(growsTooFast).length;

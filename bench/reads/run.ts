@@ -79,10 +79,11 @@ const readDocument = async ({ context }: RunningShop): Promise<ApiDocument> =>
 async function measureAll(
   reads: readonly Read[],
   shops: readonly RunningShop[],
+  isSlowReadRepeated: boolean,
 ): Promise<Map<string, readonly Cost[]>> {
   const costs = new Map<string, readonly Cost[]>();
   for (const read of reads.filter(({ name }) => new RegExp(values.only).test(name))) {
-    const each = await measureRead(read, shops);
+    const each = await measureRead(read, shops, isSlowReadRepeated);
     costs.set(read.name, each);
     console.error(
       `${read.name}: ${each.map(({ processorMs }) => formatSignificant(processorMs)).join(", ")} ms`,
@@ -95,7 +96,7 @@ async function measureRelease(templates: readonly string[]): Promise<Map<string,
   const shop = await copyShop(releaseEntry, oldDays);
   await shop.start();
   const document = await readDocument(shop);
-  return await measureAll(templates.filter((each) => hasRead(document, each)).map(apiRead), [shop]);
+  return await measureAll(templates.filter((each) => hasRead(document, each)).map(apiRead), [shop], false);
 }
 
 const closeShops = (): Promise<unknown> => Promise.all(openShops.splice(0).map((shop) => shop.close()));
@@ -111,6 +112,7 @@ try {
   const costs = await measureAll(
     [...templates.map(apiRead), ...officeReads, ...clientReads, ...commandReads],
     shops,
+    true,
   );
   if (costs.size === 0) throw new Error(`No read matches --only ${values.only}.`);
   await closeShops();
