@@ -35,6 +35,7 @@ import { workPerExtraStockSource } from "../../src/market/values/work.ts";
 import { orderReplicasMax } from "../../src/processes/supervisor/control/control.ts";
 import { queuedQueriesMax } from "../../src/protocol/reads/list-queue.ts";
 import { requestTimeouts } from "../../src/protocol/request-deadlines.ts";
+import { queuedListsMax } from "../../src/storage/sqlite/list-reader.ts";
 import { formatNumber, type MarkdownBlocks, markdownTable } from "./blocks.ts";
 
 /**
@@ -209,6 +210,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
       "a repeated request is executed again; 422 if Bazaar issued the key, as it does for a request that comes without one",
     ],
     ["requests for lists of items that are queued at a catalog or replica", queuedQueriesMax, 503],
+    ["requests for other lists, histories and reports that are queued at a replica", queuedListsMax, 503],
   ],
   "Each front-end": [
     [
@@ -237,7 +239,12 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
       `${listLimits.concurrent}, and ${listLimits.waiting} waiting`,
       503,
     ],
-    ["exports in progress", exportLimits.concurrent, 503],
+    [
+      "exports in progress",
+      `${exportLimits.producing} that are being produced; ${exportLimits.open} with those that wait for a slow client`,
+      503,
+    ],
+    ["sales reports in progress", listLimits.reports, 503],
     ["readers of the change feed", changeFeedLimits.concurrent, 503],
     [
       "watching [live stock](../build/live-stock.md)",

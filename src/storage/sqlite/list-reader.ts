@@ -17,7 +17,7 @@ import type { ReadThread } from "./store-thread.ts";
  * How many list requests may wait. Each takes up to 60 ms, so the last one waits about as long as a front-end's
  * deadline allows.
  */
-const waitingRequestsMax = 32;
+export const queuedListsMax = 32;
 
 /**
  * List queries get a dedicated thread once they have used this much time in total on the shared reader thread. A few
@@ -72,7 +72,7 @@ export class ListReader {
    * `deadlineMs` has passed by then.
    */
   async #readInTurn<Page>(deadlineMs: number, read: (reader: ReadThread) => Promise<Page>): Promise<Page> {
-    if (this.#pendingRequests > waitingRequestsMax)
+    if (this.#pendingRequests > queuedListsMax)
       throw unavailableFailure("too many list requests are queued; try again shortly");
     this.#pendingRequests++;
     const endTurn = await this.#turns.next();

@@ -100,6 +100,8 @@ export const listLimits = {
    */
   concurrent: 4,
   waiting: 500,
+  /** Maximum number of sales reports at once. Further ones get a 503. */
+  reports: 16,
   /**
    * A replica may interrupt a search and return an empty page. The front-end then continues the search until this long
    * after the request arrived.

@@ -30,14 +30,12 @@ import {
   respondData,
   respondProblem,
 } from "../../http/request/http-context.ts";
+import { listLimits } from "../../http/request/limits.ts";
 import { problem, tooManyListRequests } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { type reportQuery, requestedPeriods } from "./report-query.ts";
 import { readUnpaidTotals, type UnpaidTotals } from "./unpaid-totals.ts";
-
-/** Maximum number of reports that a front-end serves at once. Further requests get a 503. */
-const concurrentReportsMax = 16;
 
 const reportUnavailableProblem = problem(
   "unavailable",
@@ -56,7 +54,7 @@ export class RevenueReports {
 
   read(call: ReportCall): void {
     const { http, query } = call;
-    if (this.#activeReportCount >= concurrentReportsMax) return respondProblem(http, tooManyListRequests);
+    if (this.#activeReportCount >= listLimits.reports) return respondProblem(http, tooManyListRequests);
     const bounds = requestedPeriods(query, marketNow());
     if ("status" in bounds) return rejectRequest(http, bounds);
     this.#activeReportCount++;
