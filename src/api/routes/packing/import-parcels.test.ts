@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { idempotencyKeyId } from "../../../app/fixture.test-support.ts";
+import { decodeCommand, encodeCommand } from "../../../app/schema.ts";
 import { buildWorkbook, sheetXml } from "../../../imports/read/xlsx/workbook.test-support.ts";
 import { bodyWithLines, shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
@@ -66,6 +68,39 @@ test("a table that times out leaves its outcome open only if it may have recorde
   assert.match(await error(file, "?dryRun=true"), /Nothing was imported/);
   t.mock.method(TableReads.prototype, "locations", timeOut);
   assert.match(await error(file), /Nothing was imported/);
+});
+
+test("two tables that ship parts of one order at the same time end as they would one after the other", async (t) => {
+  const { ok, add, world } = await shopFor(t);
+  await add("LP", { quantity: 2, requiresShipping: true });
+  await ok("POST /locations", { name: "north" });
+  await ok("PATCH /stocks/LP", { delta: 2, location: "north" });
+  await ok("POST /orders", bodyWithLines({ LP: 4 }));
+  await ok("PATCH /stocks/LP", { delta: 10, location: "default" });
+  const send = async (location: string) => {
+    const body = `order,line,quantity,tracking,location\n0,0,2,B2,${location}`;
+    return (await world.get("/to-ship/import", { method: "POST", body })).body;
+  };
+  // Another front-end records the same units, as its table says, just before this table's command arrives.
+  const submit = world.market.submit.bind(world.market);
+  const { mock } = t.mock.method(world.market, "submit", (commands: readonly Uint8Array[]) => {
+    for (const command of commands.map(decodeCommand)) {
+      if (command.kind !== "fulfill") continue;
+      mock.restore();
+      submit([encodeCommand({ ...command, id: idempotencyKeyId(1), tracking: "A1" })]);
+    }
+    return submit(commands);
+  });
+  assert.partialDeepStrictEqual(await send(""), {
+    data: { shipped: 0, problems: [{ code: "parcel-conflict" }] },
+  });
+  assert.partialDeepStrictEqual(await send("north"), { data: { shipped: 1 } });
+  assert.equal((await ok("GET /orders/0")).fulfillments.length, 2);
+  const { locations } = await ok("GET /stocks/LP");
+  assert.deepEqual(
+    locations.map(({ name, quantity, onHand = quantity }: Record<string, unknown>) => `${name} ${onHand}`),
+    ["default 10", "north 0"],
+  );
 });
 
 test("a label program's table is read, and the reply says how", async (t) => {

@@ -22,6 +22,7 @@ import { isPickListCurrent, type ListedParts } from "../../../imports/match/parc
 import type { ImportedParcel } from "../../../imports/match/parcels/recorded-parcels.ts";
 import { lacksUnshippedUnits, type ParcelPlan, planParcel } from "../../../imports/plan/parcel-plan.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
+import { revisionsOf } from "../../../market/changes/order-revision.ts";
 import { packingOrder } from "../../../market/changes/packing-order.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { TurnWorkBudget } from "../../../market/values/work.ts";
@@ -102,7 +103,8 @@ export async function shipOrder(
   // If a row has the number of one order line but names the item of another, all parcels of the order fail.
   const misnumberedRowError = state && (await findMisnumberedRow(reads, state.order, rows));
   const outcomes: ParcelOutcome[] = [];
-  for (const parcelRows of rowsByText.values()) {
+  const waiting = [...rowsByText.values()];
+  for (let parcelRows = waiting.shift(); parcelRows !== undefined; parcelRows = waiting.shift()) {
     if (workBudget.shouldYieldAfter(workPerParcel(progress?.state))) await setImmediate();
     if (progress && !isPickListCurrent(progress.restOfPickList, progress.packingView)) {
       const { orders } = await new StockPicker(await TableReads.open(call.context)).pick([progress.state]);
@@ -114,7 +116,13 @@ export async function shipOrder(
     else result = await shipParcel(call, file, { ...progress, ...trackingTexts, rows: parcelRows });
     const { fileLine } = parcelRows[0] as ParcelRow;
     if (result instanceof Finding) outcomes.push(result.at(fileLine));
-    else if ("reason" in result) {
+    else if ("reason" in result && result.reason === "order-changed") {
+      // Somebody else's parcel may have taken the same units off the pick list, so this one is planned again. The loop
+      // ends, because the number of an order's changes is limited.
+      const current = await (await TableReads.open(call.context)).order(order);
+      progress = current && progressOf(current, progress?.restOfPickList ?? []);
+      waiting.unshift(parcelRows);
+    } else if ("reason" in result) {
       // The result is a `Refusal`. "already-fulfilled" means that the order has a parcel with the same tracking text.
       const hasTextAlready = result.reason === "already-fulfilled";
       outcomes.push(hasTextAlready ? "unchanged" : refusalToFinding(result, call).at(fileLine));
@@ -137,7 +145,7 @@ async function shipParcel(
   if (plan instanceof Finding || "reason" in plan) return plan;
   if (plan.warning) file.rowWarnings.add((parcel.rows[0] as ParcelRow).fileLine, plan.warning);
   if (query.dryRun) return plan;
-  const { command } = plan;
+  const command = { ...plan.command, ifRevision: revisionsOf(parcel.state).length };
   const by = actorForCommands(context, http);
   const reply = await submitWithRequestId(context, (id) => ({ ...command, id, ...(by && { by }) }));
   // The outcome is unknown if no reply came, or if the market no longer remembers the request's id (`too-old`).
