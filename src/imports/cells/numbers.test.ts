@@ -38,7 +38,7 @@ test("prices are read as each currency's own countries write them", async (t) =>
   const seen = new Set<string>();
   for (const currency of Intl.supportedValuesOf("currency").filter(isCurrency))
     for (const country of (countriesByCurrency[currency] ?? currency.slice(0, 2)).split(" "))
-      for (const [rank, locale] of localesOf(country).entries())
+      for (const locale of localesOf(country))
         for (const currencyDisplay of ["symbol", "narrowSymbol", "code"] as const) {
           const format = new Intl.NumberFormat([locale, "en"], {
             style: "currency",
@@ -53,10 +53,12 @@ test("prices are read as each currency's own countries write them", async (t) =>
             const cells = amounts.map((amount) => format.format(amount / 10 ** places));
             const read = await readPrices(currency, ...cells);
             const expected = amounts.map((amount) => amount * 10 ** (currencyDecimals(currency) - places));
-            // The languages of one currency may disagree about the marks, so a lone price may need a question.
-            // So may one with three decimals, which look like thousands.
-            const mayAsk = amounts.length === 1 && (rank > 0 || places === 3 || currency.startsWith("X"));
-            if (read !== expected.join() && !(mayAsk && read.endsWith("--decimal point.")))
+            // In a currency with three decimals, a lone `12.000` or `12,000` has two readings.
+            const mustAsk =
+              amounts.length === 1 &&
+              currencyDecimals(currency) === 3 &&
+              /\p{Nd}[.,]\p{Nd}/u.test(cells.join());
+            if (mustAsk ? !read.endsWith("--decimal point.") : read !== expected.join())
               wrong.push(`${locale} ${style}: ${read.slice(0, 80)}`);
           }
         }

@@ -315,10 +315,14 @@ test("name=value pairs survive a round trip, whatever characters they contain", 
 });
 
 test("the reader yields to the event loop between long rows, and within long runs of empty rows", async () => {
-  for (const filler of [`B,${"x".repeat(40_000)}\n`, "\n".repeat(2 ** 16)]) {
+  // It pauses after the row that completes 8 KiB of characters: after each long row, and 8 times in 64 KiB of empty ones.
+  for (const [filler, turns] of [
+    [`B,${"x".repeat(40_000)}\n`, 4],
+    ["\n".repeat(2 ** 16), 32],
+  ] as const) {
     const file = Buffer.from(`name,description\n${filler.repeat(4)}A,a\n`);
     const opened = await openItemFile(file, dollarOptions);
     assert.ok(!Array.isArray(opened));
-    assert.ok((await countTurns(() => collectRows(opened))) >= 4);
+    assert.equal(await countTurns(() => collectRows(opened)), turns);
   }
 });
