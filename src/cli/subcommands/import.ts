@@ -85,12 +85,9 @@ function formatChanges({ preview, previewCount, changes, added }: Imported): str
   });
   const itemLines = changes
     .filter(({ kind }) => kind === "added")
-    .map(({ line, name, kind, values: { terms, ...others } }) => {
-      // The line already shows the item's name, so the field `name` is listed only if it differs.
-      const fields = Object.entries({ ...others, ...(terms as object | undefined) }).filter(
-        ([field, value]) => field !== "name" || value !== name,
-      );
-      return `line ${line}: ${kind} ${name}: ${fields.map(([field, value]) => `${field} ${formatValue(field, value)}`).join(", ")}`;
+    .map(({ line, name, values: { terms, name: _name, ...others } }) => {
+      const fields = Object.entries({ ...others, ...(terms as object | undefined) });
+      return `line ${line}: added ${name}: ${fields.map(([field, value]) => `${field} ${formatValue(field, value)}`).join(", ")}`;
     });
   const lines = [...valueLines, ...itemLines];
   const omitted = added + previewCount - lines.length;

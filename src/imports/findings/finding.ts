@@ -144,11 +144,9 @@ export const finding = Object.fromEntries(
 export const quoteCellText = (text: string): string =>
   JSON.stringify(text.length > 60 ? `${text.slice(0, 59)}…` : text);
 
-/** The maximum number of texts that a message lists. */
-const listedTextsMax = 100;
-
 /** Quotes the first 100 characters of each non-empty text, and joins the results with commas. */
 export function quoteList(texts: readonly string[]): string {
   const shown = texts.filter((text) => text !== "").map((one) => JSON.stringify(one.slice(0, 100)));
-  return shown.slice(0, listedTextsMax).join(", ") + (shown.length > listedTextsMax ? ", …" : "");
+  const { listLengthMax } = importLimits;
+  return shown.slice(0, listLengthMax).join(", ") + (shown.length > listLengthMax ? ", …" : "");
 }

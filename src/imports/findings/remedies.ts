@@ -26,7 +26,11 @@ const flagRemedy = (parameter: string, value: string, label: string): Phrase =>
 /** Converts a parameter's name to its flag: `newLocation` becomes `--new-location`. */
 const flagOf = (parameter: string): string => `--${parameter.replace(/[A-Z]/g, "-$&").toLowerCase()}`;
 
-const jobLabels = { edit: "Edit items", receive: "Receive a delivery", count: "Count the stock" } as const;
+export const jobLabels = {
+  edit: "Edit items",
+  receive: "Receive a delivery",
+  count: "Count the stock",
+} as const;
 export function jobRemedy(job: keyof typeof jobLabels): Phrase {
   const command = `\`bazaar ${job === "edit" ? "import" : job}\``;
   return remedy(command, { parameter: "job", value: job, label: jobLabels[job] });

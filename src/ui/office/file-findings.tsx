@@ -150,11 +150,14 @@ export function ReviewedFile<Plan>(props: {
   );
 }
 
+/** Each choice of a file has a new `key`, so that Preact discards the state of the previous one. */
+export type ChosenFile = Readonly<{ file: File; key: number }>;
+
 /**
  * A file input for a spreadsheet. It passes on an in-memory copy, because a browser cannot read a chosen file again
  * after the user has edited it on disk.
  */
-export function FileField({ label, choose }: { label: string; choose(file: File): void }): JSX.Element {
+export function FileField({ label, choose }: { label: string; choose(file: ChosenFile): void }): JSX.Element {
   const read = async (input: HTMLInputElement): Promise<void> => {
     const [file] = input.files ?? [];
     if (file === undefined) return;
@@ -162,7 +165,7 @@ export function FileField({ label, choose }: { label: string; choose(file: File)
     const copy = file.size > 64 * 1024 * 1024 ? file : new File([await file.arrayBuffer()], file.name);
     // Clear the input, or else the browser would fire no `change` event when the user picks the same file again.
     input.value = "";
-    choose(copy);
+    choose({ file: copy, key: performance.now() });
   };
   return (
     <label>

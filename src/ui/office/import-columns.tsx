@@ -5,9 +5,7 @@ import type { FilePreview } from "./file-preview.ts";
 import { itemFieldLabels } from "./item-form.tsx";
 import { DataTable } from "./pieces.tsx";
 
-type Labels = Readonly<Record<string, string>>;
-
-const fieldLabels: Labels = {
+const fieldLabels: Readonly<Record<string, string>> = {
   ...itemFieldLabels,
   priceCents: "Price in cents",
   productTerms: "Terms of the product",

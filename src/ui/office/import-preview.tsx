@@ -1,5 +1,6 @@
 /** Shows the *plan* of an import, which is the reply to a dry run: its changes, problems and warnings. */
 import type { JSX } from "preact";
+import { jobLabels } from "../../imports/findings/remedies.ts";
 import { termKindOf } from "../../market/items/term-declarations.ts";
 import { sum } from "../../market/money/allocation/line-shares.ts";
 import { formatInteger, plural } from "../shared/format.ts";
@@ -13,13 +14,6 @@ import { DataTable, DescriptionList } from "./pieces.tsx";
 export type ImportPlan = Api["Imported"];
 type PlannedChange = ImportPlan["changes"][number];
 type ChangedValue = NonNullable<ImportPlan["preview"]>[number];
-
-/** What a file can be imported for. */
-export const importJobLabels = {
-  edit: "Edit items",
-  receive: "Receive a delivery",
-  count: "Count the stock",
-} as const;
 
 /** The CSS classes of a table cell that is aligned right, and hidden on narrow screens. */
 const numberOnWideScreens = "number extra";
@@ -119,7 +113,7 @@ export function PlanSection(props: {
       {keptStocks > 0 && (
         <p>
           The quantities of {plural(keptStocks, "row")} are ignored, because their items exist. To change
-          their stock, choose “{importJobLabels.receive}” or “{importJobLabels.count}” above.
+          their stock, choose “{jobLabels.receive}” or “{jobLabels.count}” above.
         </p>
       )}
       <FindingList findings={plan.problems} count={problemCount} tone="bad" controls={controls} />

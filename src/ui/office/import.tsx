@@ -4,16 +4,17 @@
  */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { jobLabels } from "../../imports/findings/remedies.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { Section, Select } from "../shared/parts.tsx";
-import { type Controls, FileField, QuestionFields, ReviewedFile } from "./file-findings.tsx";
+import { type ChosenFile, type Controls, FileField, QuestionFields, ReviewedFile } from "./file-findings.tsx";
 import { useFilePreview } from "./file-preview.ts";
 import { ColumnMenus } from "./import-columns.tsx";
-import { deliveryText, type ImportPlan, importJobLabels, PlanSection } from "./import-preview.tsx";
+import { deliveryText, type ImportPlan, PlanSection } from "./import-preview.tsx";
 import { type Api, useApiGet, useOffice } from "./office.ts";
 import { ExportButton, Heading } from "./pieces.tsx";
 
-type ImportJob = keyof typeof importJobLabels;
+type ImportJob = keyof typeof jobLabels;
 
 const fileHints: Readonly<Record<ImportJob, string>> = {
   edit: "A spreadsheet of items and prices, or an export of Shopify, WooCommerce, Magento, Square, Etsy or another shop.",
@@ -142,13 +143,12 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
 const jobQuestion = {
   id: "chosen-job",
   text: "What do you want to do?",
-  remedies: Object.entries(importJobLabels).map(([value, label]) => ({ parameter: "answer", value, label })),
+  remedies: Object.entries(jobLabels).map(([value, label]) => ({ parameter: "answer", value, label })),
 };
 
 export function ImportScreen(): JSX.Element {
   const [job, setJob] = useState<ImportJob>();
-  // Each choice of a file gets a new `key`, so that `FileImport` starts again without the earlier options.
-  const [chosen, setChosen] = useState<{ readonly file: File; readonly key: number }>();
+  const [chosen, setChosen] = useState<ChosenFile>();
   return (
     <div class="stack">
       <Heading title="Import" />
@@ -159,7 +159,7 @@ export function ImportScreen(): JSX.Element {
         />
         {job && (
           <>
-            <FileField label="File" choose={(file) => setChosen({ file, key: performance.now() })} />
+            <FileField label="File" choose={setChosen} />
             <p class="muted">{fileHints[job]} You see what would change before anything does.</p>
             {job === "count" && (
               <div class="remedies">

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { findingText } from "../model/file-choices.ts";
 import { plural } from "../shared/format.ts";
 import { ActionButton } from "../shared/parts.tsx";
-import { FileField, FindingList, Remedies, ReviewedFile } from "./file-findings.tsx";
+import { type ChosenFile, FileField, FindingList, Remedies, ReviewedFile } from "./file-findings.tsx";
 import { useFilePreview } from "./file-preview.ts";
 import { ColumnMenus } from "./import-columns.tsx";
 import { type Api, useOffice } from "./office.ts";
@@ -85,13 +85,11 @@ function TrackingFile({ file }: { readonly file: File }): JSX.Element {
   );
 }
 
-/** The file input. Each chosen file gets a new `key`, so that Preact discards the previous file's state. */
 export function TrackingImport(): JSX.Element {
-  const [chosen, setChosen] = useState<{ readonly file: File; readonly key: number }>();
-  const choose = (file: File): void => setChosen({ file, key: performance.now() });
+  const [chosen, setChosen] = useState<ChosenFile>();
   return (
     <div class="card stack tracking-import">
-      <FileField label="Import tracking from a table of order numbers" choose={choose} />
+      <FileField label="Import tracking from a table of order numbers" choose={setChosen} />
       {chosen && <TrackingFile file={chosen.file} key={chosen.key} />}
     </div>
   );

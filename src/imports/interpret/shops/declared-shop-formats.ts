@@ -11,14 +11,8 @@ import type { Pair } from "../../cells/pair-list.ts";
 import { shopPriceDecimals } from "../columns/read-item-row.ts";
 import { groupedRows, type RowLayout } from "./grouped-rows.ts";
 import { numberedColumns, optionCharactersMax, optionsIn } from "./option-columns.ts";
-import {
-  fillDown,
-  requiresShippingFromType,
-  retiredFromStatus,
-  type ShopFormat,
-  type ShopReader,
-  type ShopRow,
-} from "./shop-format.ts";
+import type { ShopFormat, ShopReader, ShopRow } from "./shop-format.ts";
+import { fillDown, requiresShippingFromType, retiredFromStatus } from "./shop-format.ts";
 
 const grouped = (layout: RowLayout): Pick<ShopFormat, "createReader" | "convertLocationCell"> => ({
   createReader: () => groupedRows(layout) as ShopReader,

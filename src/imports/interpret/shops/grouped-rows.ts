@@ -20,6 +20,7 @@ import { nameKey } from "../columns/exported-item.ts";
 import type { FieldTexts } from "../columns/item-fields.ts";
 import { optionsLabel } from "../columns/item-row.ts";
 import { untrackedStockWarning } from "../columns/read-item-row.ts";
+import type { RowCondition, ShopItem, ShopReader, ShopRow } from "./shop-format.ts";
 import {
   ambiguousParent,
   composeId,
@@ -28,10 +29,6 @@ import {
   missingProductWarning,
   poolItem,
   productRowSkipReason,
-  type RowCondition,
-  type ShopItem,
-  type ShopReader,
-  type ShopRow,
 } from "./shop-format.ts";
 
 export interface RowLayout {

@@ -3,15 +3,12 @@
  * `sku=A,size=S|sku=B,size=M`, and each variant also has its own row. A row with a store view is a translation.
  */
 import { finding } from "../../findings/finding.ts";
+import type { CellConverter, ShopFormat, ShopItem, ShopReader } from "./shop-format.ts";
 import {
-  type CellConverter,
   parseIntegerCell,
   productRowSkipReason,
   requiresShippingFromType,
   retiredFromStatus,
-  type ShopFormat,
-  type ShopItem,
-  type ShopReader,
 } from "./shop-format.ts";
 
 function createReader(): ShopReader {

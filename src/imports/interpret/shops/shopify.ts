@@ -6,15 +6,8 @@
 import { finding } from "../../findings/finding.ts";
 import type { FieldTexts } from "../columns/item-fields.ts";
 import { notStockedPattern } from "../columns/read-item-row.ts";
-import {
-  composeId,
-  numberedPairs,
-  parseIntegerCell,
-  retiredFromStatus,
-  type ShopFormat,
-  type ShopReader,
-  type ShopRow,
-} from "./shop-format.ts";
+import type { ShopFormat, ShopReader, ShopRow } from "./shop-format.ts";
+import { composeId, numberedPairs, parseIntegerCell, retiredFromStatus } from "./shop-format.ts";
 
 function createReader(): ShopReader {
   const products = new Map<string, { readonly shared: FieldTexts; readonly optionNames: string[] }>();

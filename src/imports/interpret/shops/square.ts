@@ -5,13 +5,8 @@
 
 import { cleanName } from "../../../market/values/names.ts";
 import { finding } from "../../findings/finding.ts";
-import {
-  numberedPairs,
-  type ShopFormat,
-  type ShopReader,
-  type ShopRow,
-  warnAboutDiscount,
-} from "./shop-format.ts";
+import type { ShopFormat, ShopReader, ShopRow } from "./shop-format.ts";
+import { numberedPairs, warnAboutDiscount } from "./shop-format.ts";
 
 const isRegular = ({ cell }: ShopRow): boolean =>
   /^(?:regular)?$/i.test(cell("Variation Name")) && cell("Option Value 1") === "";

@@ -5,6 +5,7 @@
 
 import { stripIdDecimals } from "../../cells/spoiled-codes.ts";
 import type { FieldTexts } from "../columns/item-fields.ts";
+import type { ShopFormat, ShopReader, ShopRow } from "./shop-format.ts";
 import {
   ambiguousParent,
   missingProductWarning,
@@ -13,9 +14,6 @@ import {
   productRowSkipReason,
   requiresShippingFromType,
   retiredFromStatus,
-  type ShopFormat,
-  type ShopReader,
-  type ShopRow,
 } from "./shop-format.ts";
 
 /** WooCommerce itself has no limit. */
