@@ -1921,6 +1921,7 @@ export const refusalDetails = {
   "orders-unfinished": { parsers: {orders: f.each(f.nested(parseOrdersUnfinishedError_orders)), holds: f.each(f.text)}, required: ["orders","holds"] },
   "delivery-name-taken": { parsers: {delivery: f.text, units: f.number}, required: ["delivery","units"] },
   "import-in-progress": { parsers: {}, required: [] },
+  "item-edited": { parsers: {name: f.text}, required: ["name"] },
   "import-dropped": { parsers: {}, required: [] },
   "change-not-failing": { parsers: {}, required: [] },
   "too-many-webhooks": { parsers: {}, required: [] },

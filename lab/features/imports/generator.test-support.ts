@@ -5,6 +5,7 @@ import type { CommandOf } from "../../../src/app/schema.ts";
 import type { imports } from "../../../src/features/imports/feature.ts";
 import type { ImportRow } from "../../../src/features/imports/import-rows.ts";
 import { importRow } from "../../../src/features/imports/import-rows.ts";
+import { digestOfOverwritten } from "../../../src/features/imports/overwritten-values.ts";
 import { ByteWriter } from "../../../src/lib/bytes.ts";
 import { itemId } from "../../../src/lib/units.ts";
 import type { RequestId } from "../../../src/market/values/request-id.ts";
@@ -20,6 +21,9 @@ import {
 const importSourceArbitrary = fc
   .constantFrom("a", "b", "c")
   .map((variant) => ({ system: "shop", handle: "tee", variant }));
+
+/** The test market's items 1 and 2 start with these prices. */
+const plannedPrices = fc.constantFrom(500, 150);
 
 const someImportRow: fc.Arbitrary<ImportRow> = fc.oneof(
   fc
@@ -44,6 +48,13 @@ const someImportRow: fc.Arbitrary<ImportRow> = fc.oneof(
       // The test market starts with 10 units of item 1, and 50 units of item 2.
       const supplied = [10, 50][id - 1] ?? 0;
       return { kind: "edit-item", item, delta, supplied, ...(sku !== null && { texts: { sku } }) };
+    }),
+  // The row is accepted only while the item has the price that it was planned from.
+  fc
+    .tuple(fc.integer({ min: 1, max: 2 }), plannedPrices, plannedPrices)
+    .map(([id, before, priceMinor]): ImportRow => {
+      const overwrites = digestOfOverwritten({ priceMinor: before }, { priceMinor }) ?? 0;
+      return { kind: "edit-item", item: { kind: "id", id: itemId(id) }, priceMinor, overwrites };
     }),
   locationNames.map((name): ImportRow => ({ kind: "add-location", name, sells: name !== "damaged" })),
   fc

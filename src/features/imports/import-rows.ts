@@ -23,7 +23,7 @@ import { defaultLocation, perLocationListCodec } from "../../market/items/item-s
 import { minRulesForTerms } from "../../market/items/item-terms.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { copiedBytes } from "../../market/values/field-codecs.ts";
-import { journalSince } from "../../market/versions.ts";
+import { journalSince, safeDefaultsSince } from "../../market/versions.ts";
 import { editFields, type ItemEdit, linkFields } from "../items/edit-fields.ts";
 import { stockChangeFields } from "../items/stock-changes.ts";
 import { itemSource } from "./sources.ts";
@@ -63,6 +63,8 @@ const rowKinds = [
      * included in `stocks`, but not in `delta`.
      */
     moved: optional(32, varint()),
+    /** Identifies the values that the row was planned to overwrite (overwritten-values.ts). */
+    overwrites: optional(64, varint()),
   }),
   member("kind", "add-location", 51, locationFields),
 ] as const;
@@ -115,6 +117,7 @@ export function editWithoutStockReductions({
   supplied: ___,
   source: _source,
   moved: _moved,
+  overwrites: _overwrites,
   delta = 0,
   stocks: all = [],
   ...edit
@@ -123,11 +126,13 @@ export function editWithoutStockReductions({
   return { ...edit, ...(delta > 0 && { delta }), ...(added.length > 0 && { stocks: added }) };
 }
 
-/** Returns the lowest rules version that supports the terms of sale in the rows. */
+/** Returns the lowest rules version that supports the fields and terms of sale in the rows. */
 export function minRulesForRows(rows: Uint8Array): number {
   let version = journalSince;
-  for (const row of decodeImportRows(rows))
-    if (row.kind !== "add-location")
-      version = Math.max(version, minRulesForTerms(row.kind === "add-item" ? row.item : row));
+  for (const row of decodeImportRows(rows)) {
+    if (row.kind === "add-location") continue;
+    version = Math.max(version, minRulesForTerms(row.kind === "add-item" ? row.item : row));
+    if ("overwrites" in row) version = Math.max(version, safeDefaultsSince);
+  }
   return version;
 }

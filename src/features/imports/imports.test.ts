@@ -11,14 +11,17 @@ import {
   tick,
 } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
-import { restoreMarket, schema } from "../../app/schema.ts";
+import { requiredRules, restoreMarket, schema } from "../../app/schema.ts";
+import { present } from "../../lib/assert.ts";
 import { ByteReader } from "../../lib/bytes.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { itemId } from "../../lib/units.ts";
 import { counters, marketState } from "../../market/state/market.ts";
 import { encodeState, readState } from "../../market/state/state-codec.ts";
 import { itemsTable } from "../../market/tables/rows.ts";
+import { journalSince } from "../../market/versions.ts";
 import type { ImportRow } from "./import-rows.ts";
+import { digestOfOverwritten } from "./overwritten-values.ts";
 import { importRules } from "./rules.ts";
 import { stagedPartsTable } from "./tables.ts";
 
@@ -159,6 +162,13 @@ test("an import does not add units if the item was restocked after the import wa
   const reply = shop.runOne(again);
   assert.ok(reply.kind === "refused" && reply.refusal.reason === "stock-changed", JSON.stringify(reply));
   assert.equal(findItem(shop.market, lamp)?.quantity, 13);
+});
+
+test("a row that names the values which it overwrites needs rules 16", () => {
+  const row = { kind: "edit-item", item: lamp, priceMinor: 7 } as const;
+  const overwrites = present(digestOfOverwritten({ priceMinor: 5 }, row), "a digest");
+  assert.equal(requiredRules(stageCommand(0, { ...row, overwrites })), 16);
+  assert.equal(requiredRules(stageCommand(0, row)), journalSince);
 });
 
 test("an unfinished import blocks item edits and other imports until it times out", () => {

@@ -6,8 +6,9 @@ import type { ComponentsRequest, ProductRequest } from "../../market/items/item-
 import { referenceText } from "../../market/items/item-reference.ts";
 import { onHand, stockAt } from "../../market/items/item-stock.ts";
 import { type Item, type Market, tableIndexOf } from "../../market/state/market.ts";
-import type { OneOf } from "../../market/state/reply.ts";
+import { type OneOf, refusal } from "../../market/state/reply.ts";
 import { findLocation } from "../../market/stock/locations.ts";
+import { itemName } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
 import { checkNewLocation, locationRefusals } from "../items/add-location.ts";
 import { editRefusals, stockChanged } from "../items/changes.ts";
@@ -22,10 +23,20 @@ import {
   stockChangesOfRow,
 } from "./import-rows.ts";
 import { withMovedUnits } from "./moved-units.ts";
+import { digestOfOverwritten } from "./overwritten-values.ts";
 import { isSourceTaken } from "./sources.ts";
 import { stagedPartsTable } from "./tables.ts";
 
-export const rowRefusals = [...editRefusals, ...locationRefusals, stockChanged, importInProgress] as const;
+/** Somebody has edited a value that the row would overwrite, after the import was planned. */
+const itemEdited = refusal("item-edited", 32, { name: itemName }, ({ name }) => name);
+
+export const rowRefusals = [
+  ...editRefusals,
+  ...locationRefusals,
+  stockChanged,
+  itemEdited,
+  importInProgress,
+] as const;
 type Refusal = OneOf<typeof rowRefusals>;
 
 export function checkImportRow(market: Market, row: ImportRow): Refusal | undefined {
@@ -52,6 +63,8 @@ export function checkImportRow(market: Market, row: ImportRow): Refusal | undefi
   }
   const item = market.items[row.item.id - 1];
   if (item === undefined) return { reason: "item-not-found", item: referenceText(row.item) };
+  if (row.overwrites !== undefined && row.overwrites !== digestOfOverwritten(item, row))
+    return { reason: "item-edited", name: item.name };
   // The row carries the value of `supplied` that the import expects. Orders and holds do not change that value, so a
   // mismatch means that somebody has edited the stock meanwhile.
   for (const { location, supplied } of stockChangesOfRow(row)) {

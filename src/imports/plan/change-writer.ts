@@ -2,6 +2,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import { type ImportRow, importRow } from "../../features/imports/import-rows.ts";
+import { digestOfOverwritten } from "../../features/imports/overwritten-values.ts";
 import { ByteWriter } from "../../lib/bytes.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { ComponentsRequest } from "../../market/items/item-links.ts";
@@ -20,7 +21,8 @@ interface ChangeWriter {
   finish(): Promise<void>;
 }
 
-export function createChangeWriter(market: MarketLookup, { locations, findings }: PlanContext): ChangeWriter {
+export function createChangeWriter(market: MarketLookup, context: PlanContext): ChangeWriter {
+  const { locations, findings, comparesOverwritten } = context;
   const parts: Uint8Array[] = [];
   const components = new BundleComponents();
   const unwritten: ItemChange[] = [];
@@ -60,12 +62,13 @@ export function createChangeWriter(market: MarketLookup, { locations, findings }
       const item = { ...change.item, ...(product && { product }), ...(uses?.length && { uses }) };
       return encode({ kind: "add-item", ...(source && { source }), item });
     }
+    const edit = { ...change.edit, ...(product !== undefined && { product }), ...(uses && { uses }) };
+    const overwrites = comparesOverwritten ? digestOfOverwritten(change.item, edit) : undefined;
     return encode({
       kind: "edit-item",
       item: { kind: "id", id: change.item.id },
-      ...withMove(change.edit, locations.notForSaleNames),
-      ...(product !== undefined && { product }),
-      ...(uses && { uses }),
+      ...withMove(edit, locations.notForSaleNames),
+      ...(overwrites !== undefined && { overwrites }),
       ...(source && { source }),
     });
   }

@@ -12,6 +12,7 @@ import {
 } from "../../../src/app/fixture.test-support.ts";
 import { commandsProposedWithTick, latestRules } from "../../../src/app/schema.ts";
 import { holdsTable } from "../../../src/features/holds/tables.ts";
+import { digestOfOverwritten } from "../../../src/features/imports/overwritten-values.ts";
 import { present } from "../../../src/lib/assert.ts";
 import type { Hash128 } from "../../../src/lib/hash128.ts";
 import { itemId, type OrderNumber, orderNumber, position } from "../../../src/lib/units.ts";
@@ -261,6 +262,28 @@ function receiveDelivery(shop: HistoryWriter): void {
   }
 }
 
+/** Imports a row that edits every kind of value, first as planned before a colleague's new price, and then afresh. */
+function importOverEdit(shop: HistoryWriter): void {
+  addItem(shop, "Tray", 1);
+  const item = present(shop.market.items.at(-1), "an item");
+  const edit = {
+    ...{ priceMinor: 80, texts: { title: "Oak", sku: `TRAY-${shop.rules}` }, terms: { maxPerOrder: 2 } },
+    ...{ product: { name: `Trays ${shop.rules}` }, uses: [] },
+  };
+  const reference = { kind: "id", id: item.id } as const;
+  const outdated = digestOfOverwritten(item, edit);
+  shop.send({ kind: "change-item", item: reference, priceMinor: item.priceMinor + 1 });
+  for (const overwrites of [outdated, digestOfOverwritten(item, edit)]) {
+    const upload = { import: newId(shop) };
+    const staged = stageImportCommand(idempotencyKeyId(shop.entries.length), 0, [
+      { kind: "edit-item", item: reference, ...edit, overwrites: present(overwrites, "a digest") },
+    ]);
+    shop.send({ ...staged, ...upload });
+    shop.send({ kind: "commit-import", ...upload, parts: 1 });
+    for (let i = 0; i < 2; i++) shop.send({ kind: "apply-import" });
+  }
+}
+
 /** Refunds too much of a line, so that its next refund takes from the other line. Then corrects both refunds. */
 function reallocateRefund(shop: HistoryWriter): void {
   shop.send({ kind: "place", side: "buy", shape: "lines", lines: [named("Oil", 1), named("Wine", 1)] });
@@ -476,6 +499,7 @@ export function continueHistory(earlierEntries: readonly Uint8Array[]): readonly
     failDeliveries(shop);
   }
   if (shop.rules >= 14) payLater(shop);
+  if (shop.rules >= 16) importOverEdit(shop);
   if (shop.rules >= 16) drawMovements(shop);
   runSale(shop);
   administer(shop);

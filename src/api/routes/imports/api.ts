@@ -160,6 +160,14 @@ export const api = featureApi({
       message:
         "An import of items is in progress, and nobody else can edit items until it ends. Nothing happened; try again in a few seconds.",
     },
+    "item-edited": {
+      status: 409,
+      meaning:
+        "Somebody edited a value of the item `name` while an import that would overwrite it was running.",
+      facts: { name: string },
+      message: ({ name }) =>
+        `Somebody else has just edited ${JSON.stringify(name)}, and the file would overwrite that edit. Look at a new preview first.`,
+    },
     "import-dropped": {
       status: 409,
       meaning: "The import took too long, and nothing was imported.",

@@ -9,7 +9,7 @@ import type { Query } from "../../../protocol/reads/read-request.ts";
 import { type TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 
-/** The results may be stale when the import is submitted. That is safe, because the market detects changed items. */
+/** The results may be stale when the import is submitted. That is safe, because the market detects changed values. */
 export function createMarketLookup(reads: TableReads): MarketLookup {
   /** Runs one kind of query, and decodes each result with the codec `row`. The kind `matching` returns items. */
   async function lookUp<Row>(

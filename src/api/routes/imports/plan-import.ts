@@ -70,9 +70,12 @@ export async function planImport(
 
   // 3. Match the rows to the market's items, and work out the changes.
   const delivery = deliveryName === undefined ? undefined : new DeliveryNote(deliveryName, earlierDelivery);
+  // Older replicas can neither compare overwritten values, nor look up recent deliveries.
+  const hasSafeDefaults = hasRulesVersion(context.replicas.rules, safeDefaultsSince);
   const planOptions: PlanOptions = {
     ...fileOptions,
     areItemsNew: options.similar === "new",
+    comparesOverwritten: hasSafeDefaults,
     delivery,
     // The import recognizes this market's own exports by the cluster's id.
     market: context.config.cluster,
@@ -86,8 +89,7 @@ export async function planImport(
   const lacksItems =
     plan.findings.problems[0]?.code === "unknown-item" && !Object.values(plan.totals).some(Boolean);
   if (lacksItems && !changesOnlyStock(job)) plan.findings.add(nameColumnQuestion(file));
-  // Older replicas cannot answer the query.
-  if (delivery && !earlierDelivery && hasRulesVersion(context.replicas.rules, safeDefaultsSince))
+  if (delivery && !earlierDelivery && hasSafeDefaults)
     plan.findings.addUrgent(unanswered(job, [await repetitionQuestion(tables, delivery)]));
   return { file, plan, locations, delivery };
 }
