@@ -416,7 +416,7 @@ export interface ImportOptions {
    * stock. A second import under the same name adds nothing.
    */
   readonly delivery?: string;
-  /** `new` answers the question whether items without a sku are new. The other values do not answer it. */
+  /** `new` answers the question whether the added items are new. The other values do not answer it. */
   readonly similar?: "ask" | "same" | "new";
   /** The decimal separator, if it cannot be detected from the file. */
   readonly decimal?: "comma" | "point";

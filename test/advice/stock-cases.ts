@@ -27,7 +27,10 @@ function located({ route }: Attempt, location: string): Record<string, unknown> 
 async function abandonImport(a: Attempt): Promise<void> {
   const { market } = a.world;
   market.commandCounts.clear();
-  await a.ok("POST /stocks/import?dryRun=true", "name,sku,price,quantity\nAbandoned,ABANDONED,1,1\n");
+  await a.ok(
+    "POST /stocks/import?dryRun=true&similar=new",
+    "name,sku,price,quantity\nAbandoned,ABANDONED,1,1\n",
+  );
   for (const bytes of [...market.commandCounts.keys()]) {
     const command = decodeCommand(Buffer.from(bytes, "hex"));
     if (command.kind !== "stage-import") continue;
@@ -48,6 +51,7 @@ const foundInFile = [
   "uses-repeated",
   "max-quantity-exceeded",
   "stock-changed",
+  "item-edited",
   "name-taken",
   "sku-taken",
 ].map((reason) => [
@@ -240,6 +244,8 @@ export const stockCases: Cases = {
   "out-of-range on import": {
     market: {},
     async steps(a) {
+      // In a market without any sku, the import would first ask whether its items are new.
+      await a.editItem({ sku: "FIRST" });
       a.world.market.overrideRules({ importBytesMax: 400 });
       const rows = Array.from({ length: 6 }, (_, i) => `${"x".repeat(70)}${i},S${i},1,1\n`);
       const file = (part: readonly string[]): string => `name,sku,price,quantity\n${part.join("")}`;

@@ -83,7 +83,8 @@ export async function openMarket(shop: Shop, dice: Dice, hasNumericSkus: boolean
     "yes",
   ]);
   const body = ["name,sku,size,price cents,quantity,requires shipping", ...rows].join("\n");
-  await shop.ok("POST /stocks/import", body);
+  // The test market begins with items that have no skus.
+  await shop.ok("POST /stocks/import?similar=new", body);
   const orders: Order[] = [];
   for (const { name, sku } of dice.shuffle(items).slice(0, 3)) {
     const quantity = dice.between(1, 3);

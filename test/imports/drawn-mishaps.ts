@@ -74,6 +74,16 @@ export const mishaps: Readonly<Record<string, Mishap>> = {
     ];
     return { ...attemptWith(dice, "edit", table, books), isWrong: true };
   },
+  "a file gives skus to items that had none, and corrects one's name": async (shop, dice, books) => {
+    const { name } = await addItem(shop, books, "Tin");
+    await addItem(shop, books, "Copper kettel");
+    const rows = [
+      [name, `TIN${books.tag}`, "9", "9"],
+      [`${dice.pick(["Copper kettle", "Copper boiler"])} ${books.tag}`, `CK${books.tag}`, "9", "9"],
+    ];
+    const table = [["name", "sku", "price", "quantity"], ...dice.shuffle(rows)];
+    return { ...attemptWith(dice, "edit", table, books), isWrong: true };
+  },
   "two items with their own skus have the same name and size": async (_shop, dice, books) => {
     const added = ["Blouse S", "Blouse S", "Coat S", "Coat M"].map((words, i) => {
       const [product, size = ""] = words.split(" ");

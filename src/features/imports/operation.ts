@@ -42,7 +42,7 @@ export const importSubcommands = {
       ...fileFlags,
       similar: choice(
         similarRowModes,
-        "`new` confirms that the file's items without a sku are new, and not yours under corrected names; the other values leave that question open",
+        "`new` confirms that the items that the file adds are new, and not your items without a sku under corrected names; the other values leave that question open",
       ),
       "set-stock": toggle("also replace the stock of existing items"),
       delivery: text("NAME", "the same as `receive --delivery NAME`"),

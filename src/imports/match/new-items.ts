@@ -2,8 +2,9 @@
  * Asks once whether the rows that match no item are really new. A corrected name, such as `Steel kettle` for `Steel
  * kettel`, looks like a new item, and would double the stock.
  *
- * A new row may be an item that is on sale and has no row, if neither has a sku. If only one of them has a sku, they
- * must share a name or a product, as `Tee` and `Tee - S` do. Two skus are two items.
+ * A new row may be an item that is on sale and has no row, in two cases. Two skus are two items in both.
+ * - The item has no sku, and the file adds such an item, or gives one a sku by its name, or the market has no skus.
+ * - The row and the item share a name or a product, as `Tee` and `Tee - S` do.
  */
 
 import { isRetired } from "../../market/items/item-table.ts";
@@ -14,38 +15,55 @@ import { newItemsRemedy } from "../findings/remedies.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import type { MarketLookup } from "./candidate-items.ts";
-import { productNameOf } from "./row-match.ts";
+import { productNameOf, type RowMatch } from "./row-match.ts";
 
 const listedNamesMax = 10;
 
 type NewRow = Readonly<{ line: number; name: string; hasSku: boolean }>;
 
 export class NewItems {
-  readonly #withoutSku: NewRow[] = [];
+  readonly #firstRows: NewRow[] = [];
   /** One row for each name or product. A row without a sku is preferred. */
   readonly #byFamily = new Map<string, NewRow>();
+  #hasRowOfItemWithoutSku = false;
+  #hasMarketSku = false;
 
-  add({ line, name = "", sku, product, nameWithoutSku, optionColumnsIdentity }: ItemFileRow): void {
-    const row = { line, name, hasSku: sku !== undefined };
-    if (!row.hasSku && this.#withoutSku.length <= listedNamesMax) this.#withoutSku.push(row);
+  /** Call it for each row that adds an item or edits one. */
+  add(given: ItemFileRow, { row, item, source }: RowMatch): void {
+    const { line, name = "", sku, product, nameWithoutSku, optionColumnsIdentity } = row;
+    const hasSku = sku !== undefined;
+    if (item !== undefined) {
+      // A shop's row has a `source` to store unless its id has found the item.
+      const isFoundById = row.exported ?? (given.shopExportIdentity && !source);
+      if (item.sku !== undefined) this.#hasMarketSku = true;
+      else if (hasSku && !isFoundById) this.#hasRowOfItemWithoutSku = true;
+      return;
+    }
+    const added = { line, name, hasSku };
+    this.#hasRowOfItemWithoutSku ||= !hasSku;
+    if (this.#firstRows.length <= listedNamesMax) this.#firstRows.push(added);
     const key = nameKey(product ?? optionColumnsIdentity?.nameWithoutOptions ?? nameWithoutSku ?? name);
-    if (this.#byFamily.get(key)?.hasSku !== false) this.#byFamily.set(key, row);
+    if (this.#byFamily.get(key)?.hasSku !== false) this.#byFamily.set(key, added);
   }
 
   /** Call it after the last row. `hasRow` says whether a row has matched the item with that id. */
   async question(hasRow: (id: number) => boolean, market: MarketLookup): Promise<Finding | undefined> {
     if (this.#byFamily.size === 0) return undefined;
-    const [rows, omitted] = [new Set<NewRow>(), [] as string[]];
+    const [rows, related, withoutSku] = [new Set<NewRow>(), [] as string[], [] as string[]];
     for await (const page of omittedItems(hasRow, market)) {
+      this.#hasMarketSku ||= page.some(({ sku }) => sku !== undefined);
       for (const item of page.filter((one) => !isRetired(one))) {
+        if (item.sku === undefined && withoutSku.length <= listedNamesMax) withoutSku.push(item.name);
         const relative = this.#byFamily.get(nameKey(productNameOf(item) ?? item.name));
-        const possible = item.sku === undefined ? [...this.#withoutSku] : [];
-        if (relative && !(relative.hasSku && item.sku !== undefined)) possible.push(relative);
-        if (possible.length > 0) omitted.push(item.name);
-        for (const row of possible) rows.add(row);
+        if (!relative || (relative.hasSku && item.sku !== undefined)) continue;
+        related.push(item.name);
+        rows.add(relative);
       }
-      if (omitted.length > listedNamesMax) break;
+      if (related.length + (this.#hasRowOfItemWithoutSku ? withoutSku.length : 0) > listedNamesMax) break;
     }
+    const mayBeAny = withoutSku.length > 0 && (this.#hasRowOfItemWithoutSku || !this.#hasMarketSku);
+    const omitted = [...new Set([...related, ...(mayBeAny ? withoutSku : [])])];
+    if (mayBeAny) for (const row of this.#firstRows) rows.add(row);
     const added = [...rows].sort((a, b) => a.line - b.line);
     if (added[0] === undefined) return undefined;
     const list = (fact: string, names: readonly string[]) =>

@@ -13,6 +13,7 @@ import { importLimits } from "../findings/limits.ts";
 import { columnRemedy } from "../interpret/columns/item-fields.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
+import { productRowSkipReason } from "../interpret/shops/shop-format.ts";
 import { type CandidateItems, lookUpCandidates, type MarketLookup } from "../match/candidate-items.ts";
 import { ImportLocations } from "../match/import-locations.ts";
 import { NewItems } from "../match/new-items.ts";
@@ -143,7 +144,7 @@ export async function planChanges(
     survey.isForeignExport ||= given.exported?.isFrom(market) === false;
     if (match instanceof Finding) return match;
     if (match === "waits") return undefined;
-    if (match === "skipped") return skip(given, "it is a product, whose variants are the items");
+    if (match === "skipped") return skip(given, productRowSkipReason);
     const { row, item, source } = match;
     survey.hasKnownItems ||= item !== undefined;
     if (tally && !hasCount(row) && !row.unreadableCell) {
@@ -174,7 +175,7 @@ export async function planChanges(
     const change = planEdit(match, context);
     if (change === undefined || change instanceof Finding) return change;
     const hasUnits = row.stocks !== undefined;
-    if (change.kind === "added") newItems.add(row);
+    newItems.add(given, match);
     if (change.kind === "added" && !change.item.hasNoStock && !hasUnits) survey.withoutQuantity++;
     const outcome = seen.add(source ? { ...change, source } : change, hasUnits);
     reliesOnNames ||= outcome instanceof Finding && outcome.code === "repeated-item" && !given.sku;

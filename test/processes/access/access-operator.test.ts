@@ -84,7 +84,7 @@ test("a market that is switched to private access stays private after a restart 
     "local subcommands such as import, export, shop and check work on a private market without an API key",
     async () => {
       writeFileSync(market.file("items.csv"), "name,sku,price,quantity\nNewCo,N,2,7\n");
-      await stdoutOf(market, "import", market.file("items.csv"));
+      await stdoutOf(market, "import", market.file("items.csv"), "--similar", "new");
       const [items, shopped, lesson] = await Promise.all([
         stdoutOf(market, "export", "items"),
         stdoutOf(market, "shop", "--real-shop", "--iterations", "4"),

@@ -20,7 +20,7 @@ import { readSection } from "../../../src/ui/manual/read-section.test-support.ts
 import { isFullDepth, shareMarket, startMarket, temporaryDirectory } from "../market.test-support.ts";
 
 const sharedMarket = shareMarket({ frontends: 2, catalogs: 1 });
-/** The built-in items have no skus, so an import asks about new items that have none. */
+/** The built-in items have no skus, so an import asks whether its added items are new. */
 const areNew = ["--similar", "new"];
 
 async function runSubcommand(subcommand: string, ...words: readonly string[]): Promise<string> {
@@ -71,6 +71,7 @@ test("a count sheet from `export` comes back, and a dry run lists each value bef
   await runSubcommand(
     "import",
     writeTestFile("pots.csv", "name,sku,price,quantity\nWok,P-1,1,20\nPan,P-2,1,4\n"),
+    ...areNew,
   );
   const sheet = await runSubcommand("export", "count-sheet");
   const filled = sheet.replace("P-1,Wok,default,20,", "$&19").replace("P-2,Pan,default,4,", "$&1");
@@ -90,7 +91,11 @@ function receiveOnTerminal(data: string, words: readonly string[]) {
 }
 
 test("`receive` asks about an unknown unit on a terminal and in a script", needsTerminal, async () => {
-  await runSubcommand("import", writeTestFile("egg.csv", "name,sku,price,quantity\nEgg,E-1,1,0\n"));
+  await runSubcommand(
+    "import",
+    writeTestFile("egg.csv", "name,sku,price,quantity\nEgg,E-1,1,0\n"),
+    ...areNew,
+  );
   const words = [writeTestFile("tray.csv", "SKU,Qty,Unit\nE-1,2,Tray\n"), "--delivery", "T1", "--dry-run"];
   const onTerminal = (...more: readonly string[]) =>
     receiveOnTerminal(sharedMarket().data, [...words, ...more]);
@@ -201,7 +206,7 @@ test("an Excel export from Square is recognised on import, and its stores become
     ["2", "Latte", "Large", "008", "variable", numericCell("2")],
   ]);
   const lines = (
-    await runSubcommand("import", writeTestFile("shop.xlsx", buildWorkbook({ Items: sheet })))
+    await runSubcommand("import", writeTestFile("shop.xlsx", buildWorkbook({ Items: sheet })), ...areNew)
   ).split("\n");
   assert.deepEqual(lines.slice(0, 4), [
     "1 added, 0 changed, 0 unchanged, 1 skipped",
@@ -254,7 +259,11 @@ test("a shop from `init` refuses the count of a renamed store until the command 
 
 test("a delivery that the command line and several clients send at once is added once, and serves the waiting list", async (t) => {
   const { url } = sharedMarket();
-  await runSubcommand("import", writeTestFile("jug.csv", "name,sku,price,quantity\nJug,JUG-1,5,0\n"));
+  await runSubcommand(
+    "import",
+    writeTestFile("jug.csv", "name,sku,price,quantity\nJug,JUG-1,5,0\n"),
+    ...areNew,
+  );
   const clients = [new BazaarClient({ url }), new BazaarClient({ url })] as const;
   for (const client of clients) t.after(() => client.close());
   await clients[0].joinWaitingList({ name: "Jug", quantity: 2, customer: "ann" });
@@ -278,6 +287,8 @@ test("the guide's examples of `import`, `receive` and `count` print what the gui
   const guides = readSection("docs/office/import-files.md");
   for (const [, name = "", text = ""] of guides.matchAll(/`(\w+\.csv)`:\n\n```csv\n(.*?)```/gs))
     writeTestFile(name, text);
+  // The guide's shop starts empty. This one has items without skus, which are in doubt until some item has one.
+  await runSubcommand("import", writeTestFile("first-sku.csv", "name,sku,price\nLid,LID-1,1\n"), ...areNew);
   const codes = [];
   for (const [, line = "", shown] of guides.matchAll(
     /^\$ npx --no-install bazaar (.*?)\n(.*?)(?=^\$|^```)/gms,
@@ -310,7 +321,7 @@ test("the guide's examples of `import`, `receive` and `count` print what the gui
 test("the client gets the question about columns, and answers it for a count and for a delivery", async (t) => {
   const client = new BazaarClient({ url: sharedMarket().url });
   t.after(() => client.close());
-  await client.importItems("name,sku,price,quantity\nPot,POT-1,9,100\n");
+  await client.importItems("name,sku,price,quantity\nPot,POT-1,9,100\n", { similar: "new" });
   const sheet = "SKU,On Hand,Count\nPOT-1,100,93\n";
   const problems = [{ code: "which-columns", facts: { missing: ["quantity"] } }];
   assert.partialDeepStrictEqual(await client.countStock(sheet), { kind: "refused", problems });

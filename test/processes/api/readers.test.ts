@@ -163,8 +163,13 @@ test(`random writes of every kind do not break retries, \`log show\`, the consol
   await send({ path: `/orders/${number}/return`, body: { lines: [{ line: 0, quantity: 1 }] } });
   await send({ path: `/orders/${number}/cancel`, body: {} });
   assert.equal(
-    (await send({ path: "/stocks/import", text: "name,sku,price,quantity\nTea,T,2,9\n", type: "text/csv" }))
-      .status,
+    (
+      await send({
+        path: "/stocks/import?similar=new",
+        text: "name,sku,price,quantity\nTea,T,2,9\n",
+        type: "text/csv",
+      })
+    ).status,
     200,
   );
 

@@ -64,11 +64,15 @@ test("the typed client manages webhooks, ships orders and imports items", async 
   ]);
 
   const file = "name;sku;price;quantity\nKäse;K;3,50;12\n";
-  assert.partialDeepStrictEqual(await client.importItems(file, { dryRun: true }), {
+  assert.partialDeepStrictEqual(await client.importItems(file, { dryRun: true, similar: "new" }), {
     kind: "imported",
     added: 1,
   });
-  assert.partialDeepStrictEqual(await client.importItems(file), { kind: "imported", added: 1, problems: [] });
+  assert.partialDeepStrictEqual(await client.importItems(file, { similar: "new" }), {
+    kind: "imported",
+    added: 1,
+    problems: [],
+  });
   assert.partialDeepStrictEqual(await client.importItems(file), { added: 0, unchanged: 1 });
   await client.addLocation({ name: "north" });
   const bytes = Buffer.from("name;sku;price;quantity\nMüsli;M;2,50;7\n", "latin1");

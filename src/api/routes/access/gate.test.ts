@@ -275,7 +275,10 @@ describe("authentication and authorization of requests", { concurrency: true }, 
       headers: { ...localTokenHeaders, "content-type": "text/csv" },
       body: "name,sku,price,quantity\nTea,T,2,9\n",
     };
-    assert.deepEqual(statusAndReason(await world.get("/stocks/import?note=spring", file)), okOutcome);
+    assert.deepEqual(
+      statusAndReason(await world.get("/stocks/import?note=spring&similar=new", file)),
+      okOutcome,
+    );
     const feed = async (query = "") => {
       const changes = (await world.get(`/changes?${query}`, { headers: localTokenHeaders })).body
         .list as unknown as Record<string, unknown>[];

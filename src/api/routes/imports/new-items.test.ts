@@ -28,6 +28,9 @@ test("a corrected name without a sku is asked about once, however much it differ
     assert.partialDeepStrictEqual(problems, [{ code: "similar-title", facts: { added: [name, "Pot"] } }]);
     assert.equal(problems.length, 1);
   }
+  assert.partialDeepStrictEqual(await problemsWithDefaults(world, "name,sku,price\nSteel kettle,K1,9"), [
+    { code: "similar-title", facts: { added: ["Steel kettle"] } },
+  ]);
   assert.deepEqual(await itemsNamed(world, /Steel|Boiler/), ["Steel kettel 9 5"]);
 });
 
@@ -45,37 +48,57 @@ test("the advice for a corrected name leaves the stock as it is", async (t) => {
   assert.deepEqual(await itemsNamed(world, /Steel/), ["Steel kettle 9 5"]);
 });
 
-test("new items are asked about exactly if no skus tell them from an item without a row", async () => {
-  const goods = fc.record({ hasSku: fc.boolean(), isInMarket: fc.boolean(), isInFile: fc.boolean() });
+test("new items are asked about exactly if the file deals with items without a sku, and leaves one out", async () => {
+  const presence = fc.constantFrom("absent", "without sku", "with sku");
+  const goods = fc.record({ inMarket: presence, inFile: presence });
+  type Goods = typeof goods extends fc.Arbitrary<infer Drawn> ? Drawn : never;
   const property = fc.asyncProperty(fc.array(goods, { minLength: 2, maxLength: 5 }), async (drawn) => {
     const world = await startWorld();
     try {
-      const table = (place: "isInMarket" | "isInFile"): string =>
-        drawn.map((one, i) => (one[place] ? `Pot ${i},${one.hasSku ? `P${i}` : ""},1\n` : "")).join("");
-      const builtIn = (await allItems(world)).map(({ name }) => `name,sku,price\n${name},${name},\n`);
-      for (const file of builtIn) await importSuccessfully(world, file + table("isInMarket"));
-      const withoutSku = drawn.filter(({ hasSku }) => !hasSku);
-      const isInDoubt =
-        withoutSku.some((one) => one.isInFile && !one.isInMarket) &&
-        withoutSku.some((one) => one.isInMarket && !one.isInFile);
-      const problems = await problemsWithDefaults(world, builtIn[0] + table("isInFile"));
+      const table = (place: keyof Goods): string[] =>
+        drawn.flatMap((one, i) =>
+          one[place] === "absent" ? [] : `Pot ${i},${one[place] === "with sku" ? `P${i}` : ""},1,`,
+        );
+      // A retired item is never asked about.
+      const builtIn = (await allItems(world)).map(({ name }) => `${name},,,yes`);
+      const file = (place: keyof Goods): string =>
+        ["name,sku,price,retired", ...builtIn, ...table(place)].join("\n");
+      await importSuccessfully(world, file("inMarket"));
+      const has = (inMarket: Goods["inMarket"], inFile?: Goods["inFile"]): boolean =>
+        drawn.some((one) => one.inMarket === inMarket && one.inFile === (inFile ?? one.inFile));
+      const dealsWithThem =
+        has("absent", "without sku") || has("without sku", "with sku") || !has("with sku");
+      const addsItems = has("absent", "without sku") || has("absent", "with sku");
+      const isInDoubt = dealsWithThem && addsItems && has("without sku", "absent");
       assert.deepEqual(
-        problems.map(({ code }) => code),
+        (await problemsWithDefaults(world, file("inFile"))).map(({ code }) => code),
         isInDoubt ? ["similar-title"] : [],
       );
-      const expected = drawn.filter((one) => one.isInMarket || (one.isInFile && !isInDoubt));
+      const expected = drawn.filter(
+        (one) => one.inMarket !== "absent" || (one.inFile !== "absent" && !isInDoubt),
+      );
       assert.equal((await itemsNamed(world, /^Pot/)).length, expected.length);
     } finally {
       await world.close();
     }
   });
-  await fc.assert(property, { numRuns: byDepth(8, 20, 200) });
+  const pair = (inMarket: Goods["inMarket"], inFile: Goods["inFile"]): Goods => ({ inMarket, inFile });
+  const corrected = [pair("without sku", "absent"), pair("absent", "with sku")];
+  const other = pair("with sku", "absent");
+  const examples: [Goods[]][] = [
+    [corrected],
+    [[...corrected, other]],
+    [[...corrected, other, pair("without sku", "with sku")]],
+    [[...corrected, other, pair("absent", "without sku")]],
+  ];
+  await fc.assert(property, { examples, numRuns: byDepth(8, 20, 200) });
 });
 
 test("two skus are two items, whatever other rows the file has", async (t) => {
   const blouses = "name,sku,size,price,quantity\nBlouse,B1,S,10,1\nBlouse,B2,S,20,2";
   for (const file of [blouses, `${blouses}\nCoat,C1,S,30,3\nCoat,C2,M,40,4`]) {
     const world = await startWorldForTest(t);
+    await importSuccessfully(world, "name,sku,price\nCap,CAP,1");
     for (const _ of [1, 2]) assert.deepEqual(await problemsWithDefaults(world, file), []);
     const found = (await allItems(world)).filter(({ name }) => name.startsWith("Blouse"));
     assert.deepEqual(

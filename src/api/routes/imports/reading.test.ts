@@ -16,9 +16,9 @@ interface Problem {
   readonly remedies: readonly { readonly label: string; readonly value: string }[];
 }
 
-/** Imports a file, and returns its problems. */
+/** Imports a file, and returns its problems. The built-in items have no skus, so it says that added items are new. */
 async function send(world: World, file: string | Uint8Array, query = ""): Promise<readonly Problem[]> {
-  const response = await fetch(`${world.url}/stocks/import${query}`, {
+  const response = await fetch(`${world.url}/stocks/import${query}${query ? "&" : "?"}similar=new`, {
     method: "POST",
     body: Buffer.from(file),
   });

@@ -120,7 +120,7 @@ test("an export ends whatever its pages' sizes are in characters and in bytes", 
   // The names grow, so that some page is above Node's buffer size in bytes, and below it in characters.
   const rows = Array.from({ length: 3_200 }, (_, i) => `${i} ${"漢".repeat(5 + Math.floor(i / 60))},s${i},1`);
   const body = `name,sku,price\n${rows.join("\n")}`;
-  assert.equal((await fetch(`${own.url}/stocks/import`, { method: "POST", body })).status, 200);
+  assert.equal((await fetch(`${own.url}/stocks/import?similar=new`, { method: "POST", body })).status, 200);
   const reply = await fetch(`${own.url}/stocks?format=csv`, { signal: AbortSignal.timeout(30_000) });
   assert.equal((await reply.text()).match(/,s\d+,/g)?.length, rows.length);
 });
