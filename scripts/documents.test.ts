@@ -157,7 +157,10 @@ test("no command in the docs installs `bazaar` or `bazaar-client` from npm, wher
 });
 
 test("every button, field and screen that the office's guides name in bold is a text in the office's source", () => {
-  const source = globSync("src/ui/{office,model,shared}/**/*.{ts,tsx}", { cwd: root })
+  const source = globSync(
+    ["src/ui/{office,model,shared}/**/*.{ts,tsx}", "src/imports/findings/remedies.ts"],
+    { cwd: root },
+  )
     .filter((path) => !path.includes(".test"))
     .map(readRepositoryFile)
     .join("");
