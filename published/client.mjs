@@ -13,6 +13,7 @@ import { parseArgs } from "node:util";
  * @property {string[]} types
  * @property {[(name: string) => string, (body: any) => number | undefined]} lookUp Gives the stock.
  * @property {[(order: Order) => [path: string, body?: object], (body: any) => number | true | undefined]} order Gives the order's number, or `true` in Pygmy.
+ * @property {RegExp} [refusal] Matches a refusal that has the status 500.
  * @property {[(number: number) => string, (body: any) => Order]} [query] Pygmy's orders have no numbers, and cannot be queried.
  */
 
@@ -24,6 +25,7 @@ const systems = {
     types: ["buy", "sell"],
     lookUp: [(name) => `/stocks/${name}`, (body) => body.data?.quantity],
     order: [(order) => ["/orders", order], (body) => body.data?.transaction_number],
+    refusal: /Insufficient volume/,
     query: [(number) => `/orders/${number}`, (body) => body.data],
   },
   toystore: {
@@ -60,11 +62,11 @@ const systems = {
   },
 };
 
+const usage = `Usage: node client.mjs ${Object.keys(systems).join("|")} [--url URL] [--p 0.5] [--rounds 20] [--item NAME]...`;
+
 /** @type {(problem: string) => never} */
 const refuse = (problem) => {
-  console.error(
-    `${problem}\nUsage: node client.mjs ${Object.keys(systems).join("|")} [--url URL] [--p 0.5] [--rounds 20] [--item NAME]...`,
-  );
+  console.error(`${problem}\n${usage}`);
   process.exit(2);
 };
 
@@ -73,13 +75,23 @@ function readArguments() {
   try {
     return parseArgs({
       allowPositionals: true,
-      options: { url: text, p: text, rounds: text, item: { ...text, multiple: true } },
+      options: {
+        url: text,
+        p: text,
+        rounds: text,
+        item: { ...text, multiple: true },
+        help: { type: "boolean", short: "h" },
+      },
     });
   } catch (error) {
-    return refuse(String(error));
+    return refuse(/** @type {Error} */ (error).message);
   }
 }
 const { positionals, values } = readArguments();
+if (values.help) {
+  console.log(usage);
+  process.exit(0);
+}
 const system = new Map(Object.entries(systems)).get(positionals.join(" ")) ?? refuse("Name one system.");
 const { url = `http://127.0.0.1:${system.port}`, item: items = system.items } = values;
 const [p, rounds] = [Number(values.p ?? 0.5), Number(values.rounds ?? 20)];
@@ -89,7 +101,7 @@ if (!/^https?:/.test(url) || !URL.canParse(url)) refuse("--url must look like ht
 
 let failures = 0;
 
-/** Sends and prints a request. A status of 500 or more, or no answer, is a failure, and leaves the outcome unknown. */
+/** Sends and prints a request. No answer, or a status of 500 or more that is no refusal, leaves the outcome unknown. */
 async function send(/** @type {string} */ path, /** @type {object | undefined} */ json = undefined) {
   const post = json && {
     method: "POST",
@@ -104,7 +116,7 @@ async function send(/** @type {string} */ path, /** @type {object | undefined} *
   console.log(
     `${post ? `POST ${path} ${post.body}` : `GET ${path}`} -> ${status || "no answer:"} ${text} (${ms} ms)`,
   );
-  const hasFailed = status === 0 || status >= 500;
+  const hasFailed = status === 0 || (status >= 500 && !system.refusal?.test(text));
   if (hasFailed) failures++;
   try {
     return { status, hasFailed, body: JSON.parse(text) ?? text };
@@ -158,6 +170,8 @@ function report(/** @type {boolean} */ isRight, /** @type {string} */ finding) {
 }
 
 if (firstStock.size === 0) report(false, `no look-up found an item. Does the system run at ${url}?`);
+if (unknown > 0 && confirmed.length === 0)
+  report(false, `no order was confirmed, and ${unknown} failed. Does an order server run?`);
 if (system.query) {
   const [queryPath, orderOf] = system.query;
   for (const own of confirmed) {

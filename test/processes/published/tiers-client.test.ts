@@ -65,6 +65,28 @@ async function startAsPublished(t: TestContext, system: DialectName): Promise<Ma
 
 const isOrder = (method: string, path: string): boolean => method === "POST" || path.startsWith("/buy");
 
+/** Raises each of the client's orders above the stock. Asterix refuses that with the status 500. */
+async function assertRefusalIsCounted(t: TestContext, market: Market): Promise<void> {
+  const server = createServer(async (request, response) => {
+    const order = request.method === "POST" && {
+      ...JSON.parse(await text(request)),
+      type: "buy",
+      quantity: 1e9,
+    };
+    const reply = await fetch(
+      market.url + request.url,
+      order ? { method: "POST", body: JSON.stringify(order) } : {},
+    );
+    response.writeHead(reply.status).end(await reply.text());
+  }).listen(0, "127.0.0.1");
+  t.after(() => server.close());
+  await once(server, "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const { code, output } = await runClient(t, "asterix", "--url", url, "--p", "1", "--rounds", "2");
+  assert.match(output, / -> 500 [\s\S]*Failed requests: 0\. .*unknown outcome: 0\. Refused orders: 2\./);
+  assert.equal(code, 0);
+}
+
 for (const system of dialectNames)
   for (const isSafe of [false, true])
     test(`the client passes against ${system} ${isSafe ? "on Bazaar's protocol" : "as published"} while an order server is killed, and counts each failure`, async (t) => {
@@ -74,12 +96,12 @@ for (const system of dialectNames)
       assert.ok(market.supervisorOutput.includes(`client.mjs ${system} --url '${market.url}'\n`));
       let orders = 0;
       const { url, statuses } = await openRelay(t, market, async (method, path) => {
-        if (isOrder(method, path) && ++orders === 15)
+        if (isOrder(method, path) && ++orders === 5)
           await market.killAndKeepDown(system === "pygmy" && !isSafe ? "order-1" : await market.leader());
       });
-      const { code, output } = await runClient(t, system, "--url", url, "--p", "1", "--rounds", "30");
+      const { code, output } = await runClient(t, system, "--url", url, "--p", "1", "--rounds", "20");
       assert.equal(code, 0, output);
-      assert.ok(orders >= 15, output);
+      assert.ok(orders >= 5, output);
       assert.match(output, /^ok: /m);
       const failures = statuses.filter((status) => status >= 500).length;
       assert.match(
@@ -91,6 +113,12 @@ for (const system of dialectNames)
       // Only Asterix's documents promise to hide a crash from clients.
       if (isSafe || system === "asterix") assert.equal(failures, 0, output);
       t.diagnostic(output.trim().split("\n").at(-1) ?? "");
+      if (isSafe) return;
+      if (system === "asterix") await assertRefusalIsCounted(t, market);
+      for (const { name } of await market.processes("order")) await market.killAndKeepDown(name);
+      const unserved = await runClient(t, system, "--url", market.url, "--p", "1", "--rounds", "2");
+      assert.match(unserved.output, /^PROBLEM: no order was confirmed, and \d failed\./m);
+      assert.equal(unserved.code, 1);
     });
 
 test("the client reports its order when two leaders have given one number to two orders", async (t) => {
@@ -130,7 +158,10 @@ test("the client refuses wrong arguments, and fails if no system answers", async
     const { code, output } = await runClient(t, ...words.split(" "));
     assert.equal(code, 2, output);
     assert.match(output, /^Usage: /m);
+    assert.doesNotMatch(output, /TypeError/);
   }
+  const help = await runClient(t, "--help");
+  assert.deepEqual([help.code, help.output.startsWith("Usage: ")], [0, true]);
   const { code, output } = await runClient(
     t,
     "flask",
