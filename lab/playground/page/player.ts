@@ -134,6 +134,8 @@ export class Player {
       const isStory = view.story !== undefined && link.startsWith("story=");
       const slides = isStory ? [{ view, sentences: {}, speakers: [] }] : [];
       this.set({ view, slides, position: 0, target: undefined, isStopped: isStory });
+      // Slowed down for each message, a shared run could take many minutes.
+      if (!isStory && view.replay) this.set({ speed: "real" });
       if (!isStory) return;
       // An action that was still under way may have replaced the story's link.
       if (this.#lastOpened === link) this.saveLinkToAddressBar();

@@ -248,7 +248,12 @@ test("the playground works offline from a single HTML file", { skip: skipWithout
     const state = "#hashes, #clock, .stock, .log";
     const original = await texts(state);
     await page.reload();
-    await slide("End");
+    await page
+      .getByRole("combobox", { name: "Speed" })
+      .getByRole("option", { name: "Real time", selected: true })
+      .waitFor({ state: "attached" });
+    // The replay stops at its end.
+    await button("Run").waitFor();
     assert.deepEqual(await texts(state), original);
     const { published, bazaar } = await simulation.replay({ link: new URL(page.url()).hash.slice(1) });
     const [shown = ""] = await texts("#hashes");
