@@ -52,12 +52,20 @@ export async function loseDisk(
   return `${name} has lost its disk, and starts with an empty one.`;
 }
 
+/** The supervisor may have restarted a killed process meanwhile, and then refuses to start it. */
+async function startIfDown(directory: string, name: string): Promise<void> {
+  await askSupervisorOrThrow(directory, { verb: "start", name }).catch(async (error: unknown) => {
+    const row = (await askStatus(directory)).processes.find((each) => each.name === name);
+    if (!row?.pid) throw error;
+  });
+}
+
 async function healAllFaults(directory: string): Promise<string> {
   await askSupervisorOrThrow(directory, { verb: "heal" });
   const { processes } = await askStatus(directory);
   for (const { name, life } of processes) {
     if (life === "paused") await askSupervisorOrThrow(directory, { verb: "resume", name });
-    if (life === "down" || life === "failed") await askSupervisorOrThrow(directory, { verb: "start", name });
+    if (life === "down" || life === "failed") await startIfDown(directory, name);
   }
   return "Everything is healed.";
 }

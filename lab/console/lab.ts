@@ -6,7 +6,7 @@ import type { Frame } from "../../src/ui/model/frames.ts";
 import { lessons } from "../lessons/lessons.ts";
 import { injectFault } from "./faults.ts";
 import { runLessonScript } from "./lesson-attacks.ts";
-import { lessonProgress } from "./lesson-progress.ts";
+import { lessonProgress, runProgress } from "./lesson-progress.ts";
 import { type ShopperOptions, Shoppers } from "./shoppers.ts";
 
 /**
@@ -27,16 +27,18 @@ export function openLab(directory: string, options: ShopperOptions): ConsoleLab 
   const shoppers = new Shoppers(options);
   let isAttacking = false;
   const runLesson = async (number: unknown): Promise<unknown> => {
-    if (typeof number !== "number" || lessons[number - 1] === undefined)
+    const lesson = lessons[Number(number) - 1];
+    if (typeof number !== "number" || lesson === undefined)
       throw new Error(`There is no such lesson. Choose one from 1 to ${lessons.length}.`);
     if (isAttacking) throw new Error("Another lesson is under way. Wait for it to finish, then try again.");
     isAttacking = true;
     try {
+      const startedAt = Date.now();
       await runLessonScript({ directory, ...options }, number);
+      return await runProgress(directory, lesson, startedAt);
     } finally {
       isAttacking = false;
     }
-    return await lessonProgress(directory, true);
   };
   return {
     observe: (frame) => shoppers.observe(frame),
@@ -49,7 +51,7 @@ export function openLab(directory: string, options: ShopperOptions): ConsoleLab 
         shoppers.rate = rate;
         return {};
       }
-      if (path === "lessons") return await lessonProgress(directory, false);
+      if (path === "lessons") return await lessonProgress(directory);
       if (path === "lesson")
         return await runLesson((body as { readonly number?: unknown } | undefined)?.number);
       throw new Error("The console's lab has no endpoint at this path. Check the URL of the request.");

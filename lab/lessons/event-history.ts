@@ -20,6 +20,12 @@ export class EventHistory {
     this.#eventsByKind = Map.groupBy(events, ({ event }) => event.kind);
   }
 
+  /** The events from `atMs` on. All changes of state are kept, because they tell who led then. */
+  since(atMs: number): EventHistory {
+    const all = [...this.#eventsByKind.values()].flat();
+    return new EventHistory(all.filter(({ at, event }) => at >= atMs || event.kind === "state-changed"));
+  }
+
   /**
    * Returns all events of this kind after `atMs`. If `atMs` is `undefined`, because the lesson's preceding step has not
    * happened, it returns none.

@@ -40,7 +40,14 @@ function factsOf(reply: Reply): Partial<ClientAnswer> {
 }
 
 export class AnswerRecord {
-  answers: ClientAnswers = { answered: 0, failed: 0, latest: [], confirmed: [], failing: {} };
+  answers: ClientAnswers = {
+    answered: 0,
+    failed: 0,
+    latest: [],
+    confirmed: [],
+    failing: {},
+    startedAt: Date.now(),
+  };
   /** The front-end's replies that are still being worded for their clients, by the request's id. */
   readonly #replies = new Map<string, readonly [ClientRequestKind, Reply] | undefined>();
 
@@ -61,14 +68,19 @@ export class AnswerRecord {
       // A refusal is an answer, although Asterix sends one with the status 500.
       ...(sent.status >= 500 && reply?.kind !== "refused" && { hasFailed: true }),
     };
-    const { answered, failed, latest, confirmed, failing } = this.answers;
+    const { answered, failed, latest, confirmed, refused = [], failing } = this.answers;
     const run = kind && last.hasFailed && { count: (failing[kind]?.count ?? 0) + 1, last };
     this.answers = {
+      ...this.answers,
       answered: answered + 1,
       failed: failed + (last.hasFailed ? 1 : 0),
       latest: [...latest, last].slice(-contentsLimits.answers),
       confirmed:
         kind === "order" && last.order ? [...confirmed, last.order].slice(-contentsLimits.orders) : confirmed,
+      refused:
+        kind === "order" && reply?.kind === "refused"
+          ? [...refused, request].slice(-contentsLimits.orders)
+          : refused,
       failing: kind === undefined ? failing : { ...failing, [kind]: run },
     };
   }

@@ -8,7 +8,7 @@ import { OperatingFailure } from "../../src/lib/failure.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
 import type { Design } from "../../src/protocol/designs.ts";
 import { countWithNoun } from "../../src/protocol/process-events.ts";
-import { contentsLimits, type TierContents } from "../../src/protocol/tier-contents.ts";
+import { contentsLimits, type StockedItem, type TierContents } from "../../src/protocol/tier-contents.ts";
 import {
   type CourseItem,
   type Handler,
@@ -58,6 +58,8 @@ export class Catalog {
   #isLoaded = false;
   /** Only `inspect` reads these names. */
   #changedLast: readonly string[] = [];
+  /** Likewise, the units that trades have added to each item, if this catalog has seen all its trades. */
+  readonly #tradedIn = new Map<string, number>();
   /** The number of this catalog's last change. It begins at the time in microseconds, so it also rises over a restart. */
   #lastChange = Date.now() * 1_000;
   /** For each catalog, at its id minus 1: its changes up to this number were in the state that this one copied at its start. */
@@ -96,6 +98,7 @@ export class Catalog {
       }),
     );
     for (const item of copied ?? (rows.length > 0 ? rows : initial)) this.#items.set(item.name, item);
+    for (const { name, volume } of this.#items.values()) if (volume === 0) this.#tradedIn.set(name, 0);
     // A twin does not write its initial items, because that file would look newer than another twin's sales.
     if (copied !== undefined || (rows.length === 0 && this.#dependencies.twins.length === 0))
       await this.#save();
@@ -166,10 +169,15 @@ export class Catalog {
     const names = new Set<string>();
     for (const name of this.#items.keys()) if (names.add(name).size === contentsLimits.items) break;
     for (const name of this.#changedLast) names.add(name);
-    const items = [...names].map((name) => ({
-      name,
-      quantity: present(this.#items.get(name), name).quantity,
-    }));
+    const items = [...names].map((name): StockedItem => {
+      const { quantity, volume } = present(this.#items.get(name), name);
+      const [first, tradedIn] = [
+        this.#dependencies.codecs.items.find(name)?.quantity,
+        this.#tradedIn.get(name),
+      ];
+      const refills = first === undefined || tradedIn === undefined ? undefined : quantity - first - tradedIn;
+      return { name, quantity, volume, first, refills };
+    });
     return { stock: { size: this.#items.size, items } };
   }
 
@@ -236,6 +244,8 @@ export class Catalog {
       priceMinor: priceMinor ?? old.priceMinor,
     };
     this.#items.set(name, item);
+    const tradedIn = this.#tradedIn.get(name);
+    if (traded > 0 && tradedIn !== undefined) this.#tradedIn.set(name, tradedIn + delta);
     this.#changedLast = [...this.#changedLast.filter((other) => other !== name), name].slice(
       -contentsLimits.items,
     );

@@ -2,7 +2,11 @@
 
 import { formatHash, HashSum, hash128 } from "../../src/lib/hash128.ts";
 import { countWithNoun } from "../../src/protocol/process-events.ts";
-import { contentsLimits, type OrderLogContents } from "../../src/protocol/tier-contents.ts";
+import {
+  contentsLimits,
+  type OrderedUnits,
+  type OrderLogContents,
+} from "../../src/protocol/tier-contents.ts";
 import type { CourseOrder } from "../protocol/messages.ts";
 import type { Emit } from "../protocol/trace.ts";
 import type { Codecs } from "../wires/all.ts";
@@ -15,6 +19,8 @@ export class OrderLog {
   readonly #file: DataFile<CourseOrder>;
   /** The orders, keyed by number, in the order of the file. Numbers may be missing. */
   readonly #orders = new Map<number, CourseOrder>();
+  /** By item, the one that was ordered last at the end. Only `inspect` reads them. */
+  readonly #totals = new Map<string, OrderedUnits>();
   #hash = new HashSum();
   /** The highest order number in this log, whichever server assigned it. */
   lastNumber = -1;
@@ -54,7 +60,11 @@ export class OrderLog {
     const latest = numbers
       .flatMap((number) => this.get(number) ?? [])
       .map(({ number, name, side, quantity }) => ({ number, name, side, quantity }));
-    return { size: this.size, hash: this.hash, from: Math.min(...numbers), latest };
+    const totals = {
+      size: this.#totals.size,
+      items: [...this.#totals.values()].slice(-2 * contentsLimits.items),
+    };
+    return { size: this.size, hash: this.hash, from: Math.min(...numbers), latest, totals };
   }
 
   get(number: number): CourseOrder | undefined {
@@ -91,6 +101,7 @@ export class OrderLog {
   /** Replaces the whole log. Orders that only this log had are lost. */
   async replace(orders: readonly CourseOrder[]): Promise<void> {
     this.#orders.clear();
+    this.#totals.clear();
     this.#hash = new HashSum();
     this.lastNumber = -1;
     for (const order of orders) this.#addIfNew(order);
@@ -100,6 +111,10 @@ export class OrderLog {
   #addIfNew(order: CourseOrder): boolean {
     if (this.#orders.has(order.number)) return false;
     this.#orders.set(order.number, order);
+    const { name, side, quantity } = order;
+    const total = this.#totals.get(name) ?? { name, buy: 0, sell: 0 };
+    this.#totals.delete(name);
+    this.#totals.set(name, { ...total, [side]: total[side] + quantity });
     this.lastNumber = Math.max(this.lastNumber, order.number);
     this.#hash.add(hash128(encoder.encode(canonicalText(order))));
     return true;

@@ -22,6 +22,7 @@ import {
 } from "../protocol/messages.ts";
 import { type Emit, Trace } from "../protocol/trace.ts";
 import type { Codecs } from "../wires/all.ts";
+import { ExecutionRecord } from "./execution-record.ts";
 import type { CourseFiles } from "./files.ts";
 import { OrderLog } from "./order-log.ts";
 import { type CourseRules, changeFor, checkStock, tradeReply } from "./stock-check.ts";
@@ -57,6 +58,7 @@ export interface ReplicaDependencies {
 export class OrderReplica {
   readonly #dependencies: ReplicaDependencies;
   readonly #log: OrderLog;
+  readonly #executions = new ExecutionRecord();
   readonly #hasLeader: boolean;
   #leader: number | undefined;
   readonly #loaded = Promise.withResolvers<void>();
@@ -105,6 +107,7 @@ export class OrderReplica {
         return await this.#trade(request.wish, trace).finally(() => this.executing.delete(request.wish));
       case "record": {
         const { number } = request.order;
+        this.#executions.add(trace.id, request.order);
         const isNew = await this.#log.append(request.order);
         trace.log(
           isNew ? `appends the leader's order ${number}` : `already has an order ${number}, and keeps it`,
@@ -125,7 +128,7 @@ export class OrderReplica {
 
   get status(): Omit<ProcessStatus, "rssBytes"> {
     const orders = this.#log.size;
-    const contents = { log: this.#log.inspect() };
+    const contents = { log: this.#log.inspect(), executions: this.#executions.inspect() };
     if (!this.#hasLeader) return { orders, contents };
     return {
       contents,
@@ -147,6 +150,7 @@ export class OrderReplica {
     const { changedPriceMinor } = taken;
     const order = { number: this.#nextNumber(), ...wish, changedPriceMinor };
     this.executing.set(wish, order.number);
+    this.#executions.add(trace.id, order);
     await this.#log.append(order);
     trace.log(`appends order ${order.number} to its log: ${describeWish(wish)}`);
     if (this.#leader === this.#dependencies.id) await this.#replicate(order, trace);

@@ -1,5 +1,6 @@
 /** A cluster's status together with what the console does not know about it. */
 import type { ClusterStatus, ProcessRow } from "../protocol/process.ts";
+import type { TierContents } from "../protocol/tier-contents.ts";
 
 export type ProcessIdentity = Pick<ProcessRow, "name" | "role" | "id">;
 
@@ -16,3 +17,23 @@ export const unknownProcesses = (cluster: ObservedCluster): readonly ProcessIden
   ...(cluster.unknown ?? []),
   ...(cluster.externalTiers ?? []),
 ];
+
+/** All servers of a tier, including those that are not observed. */
+export const serverNames = (cluster: ObservedCluster, tier: "order" | "catalog"): readonly string[] =>
+  [...cluster.processes, ...unknownProcesses(cluster)]
+    .filter(({ role }) => role === tier)
+    .sort((a, b) => a.id - b.id)
+    .map(({ name }) => name);
+
+/** One part of the contents, by the name of each tier that has reported it. A stopped tier's last report may be outdated. */
+export function seenContents<Part extends keyof TierContents>(
+  rows: readonly ProcessRow[],
+  part: Part,
+): ReadonlyMap<string, NonNullable<TierContents[Part]>> {
+  return new Map(
+    rows.flatMap(({ name, up, silent, contents }) => {
+      const seen = up && !silent ? contents?.[part] : undefined;
+      return seen === undefined ? [] : [[name, seen] as const];
+    }),
+  );
+}

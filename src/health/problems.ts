@@ -156,15 +156,18 @@ function missingLeaderText(cluster: ClusterStatus): string {
   return "Orders wait while the replicas elect a leader, which normally takes a second or two.";
 }
 
+/** The console states this in its header, because it is no fault of a system that is run for teaching. */
+export const unsafeProtocolProblem: Problem = {
+  severity: "warning",
+  title: "This market runs the published protocol, which is unsafe",
+  meaning: "It is for teaching: any failure can lose or duplicate orders.",
+  remedy: { advice: "For real orders, create a market without --protocol." },
+};
+
 function courseProtocolProblem({ engine, externalTiers = [] }: ClusterStatus): readonly Problem[] {
   if (engine !== "course") return [];
   return [
-    {
-      severity: "warning",
-      title: "This market runs the published protocol, which is unsafe",
-      meaning: "It is for teaching: any failure can lose or duplicate orders.",
-      remedy: { advice: "For real orders, create a market without --protocol." },
-    },
+    unsafeProtocolProblem,
     ...externalTiers.map(
       (tier): Problem => ({
         severity: "notice",

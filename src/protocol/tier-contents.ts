@@ -1,6 +1,7 @@
 /**
  * What a tier of a published system holds, as it reports that to its supervisor. The status has the present contents, and
  * the file logs/NAME.contents has each earlier state, for Replay. Every list is bounded, and none has a client's own text.
+ * Such files of version 1.0 have no executions, refusals or totals.
  */
 
 /** The lengths of the lists below. What lies beyond them is unknown to the console. */
@@ -14,6 +15,28 @@ interface SeenItem {
 export interface SeenOrder extends SeenItem {
   readonly number: number;
   readonly side: "buy" | "sell";
+}
+
+/** An order that a server has carried out, or was sent by its leader. */
+export interface Execution extends SeenOrder {
+  /** The trace id of the client's request. A restarted front-end uses the same ids again. */
+  readonly request: string;
+  /** Unix milliseconds. */
+  readonly at: number;
+}
+
+export interface StockedItem extends SeenItem {
+  /** The market's initial quantity. */
+  readonly first?: number | undefined;
+  /** The sum of all changes that were no trades. Unknown if the item was traded before the catalog started. */
+  readonly refills?: number | undefined;
+  /** The units that the catalog has traded, in either direction. */
+  readonly volume?: number;
+}
+
+/** The units of one item in all orders of a log. */
+export interface OrderedUnits extends Readonly<Record<SeenOrder["side"], number>> {
+  readonly name: string;
 }
 
 export interface CachedReply {
@@ -47,6 +70,10 @@ export interface ClientAnswers {
   /** Oldest first, like `confirmed`. */
   readonly latest: readonly ClientAnswer[];
   readonly confirmed: readonly SeenOrder[];
+  /** The trace ids of the latest orders that were refused. */
+  readonly refused?: readonly string[];
+  /** Unix milliseconds. */
+  readonly startedAt?: number;
   /** For each kind of request whose last one failed: that answer, and how many failed in a row. */
   readonly failing: Partial<
     Record<ClientRequestKind, { readonly count: number; readonly last: ClientAnswer }>
@@ -60,6 +87,8 @@ export interface OrderLogContents {
   /** `latest` has every order from this number on, the highest first. */
   readonly from: number;
   readonly latest: readonly SeenOrder[];
+  /** Of `size` items that have orders, those that were ordered last. */
+  readonly totals?: { readonly size: number; readonly items: readonly OrderedUnits[] };
 }
 
 export interface TierContents {
@@ -67,6 +96,11 @@ export interface TierContents {
   readonly cache?: { readonly size: number; readonly first: readonly CachedReply[] } | undefined;
   readonly clients?: ClientAnswers;
   readonly log?: OrderLogContents;
+  /** Since an order server's start: its latest executions, and the latest pairs that belong to one request. */
+  readonly executions?: {
+    readonly latest: readonly Execution[];
+    readonly repeated: readonly (readonly [first: Execution, second: Execution])[];
+  };
   /** A catalog's first items, and those that it changed last. */
-  readonly stock?: { readonly size: number; readonly items: readonly SeenItem[] };
+  readonly stock?: { readonly size: number; readonly items: readonly StockedItem[] };
 }

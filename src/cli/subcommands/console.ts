@@ -39,7 +39,7 @@ import { consoleSampleVariable, consoleTokenVariable } from "../startup/open-con
 import { isStillSample } from "../startup/sample-market.ts";
 
 const host = "127.0.0.1";
-/** A console process started by `up` exits after this long without a viewer. */
+/** A console process started by `up` exits after this long without a viewer, unless it has timed an order. */
 const idleTimeoutMs = 60_000;
 const idlePollMs = 5_000;
 /** The timeout for `/metrics`. A paused front-end accepts requests but never answers them. */
@@ -94,7 +94,7 @@ async function serveForwardedConnections(server: Server, live: LiveMarket): Prom
   });
   process.once("disconnect", () => end());
   setInterval(() => {
-    if (live.isWatched) usedAt = performance.now();
+    if (live.isWatched || live.hasTimings) usedAt = performance.now();
     else if (performance.now() - usedAt > idleTimeoutMs) end();
   }, idlePollMs);
   process.send?.(readyMessage);

@@ -74,8 +74,28 @@ function streamFrames(live: LiveMarket, response: ServerResponse): void {
   });
 }
 
+/** What the server remembers of a change, by its idempotency key. */
+interface Change {
+  /** When its first attempt arrived, in Unix milliseconds. */
+  readonly sentAt: number;
+  /** The lab's reply. The market remembers its own replies. */
+  reply?: Promise<unknown>;
+}
+
+type ServerState = ConsoleServerOptions & { readonly changes: Map<string, Change> };
+
+const changesMax = 1_000;
+
+function changeOf({ changes }: ServerState, { headers }: IncomingMessage): Change {
+  const key = headers["idempotency-key"];
+  if (typeof key !== "string") return { sentAt: Date.now() };
+  const change = changes.get(key) ?? { sentAt: Date.now() };
+  if (changes.set(key, change).size > changesMax) changes.delete(changes.keys().next().value ?? key);
+  return change;
+}
+
 async function serveApi(
-  options: ConsoleServerOptions,
+  options: ServerState,
   path: string,
   request: IncomingMessage,
   response: ServerResponse,
@@ -100,7 +120,11 @@ async function serveApi(
       return sendError(response, 404, "The console's API does not have this method and path.");
     return await proxyToMarket(market, subpath, request, response, {
       hideHolds: !rights.control,
-      placed: (order) => live.publish({ kind: "orders", at: Date.now(), orders: [order] }),
+      sentAt: changeOf(options, request).sentAt,
+      placed: (order) => {
+        const isRepeated = live.orderTiming(order.number)?.sentAt === order.sentAt;
+        if (!isRepeated) live.publish({ kind: "orders", at: Date.now(), orders: [order] });
+      },
     });
   }
   if (path.startsWith("lab/")) {
@@ -112,13 +136,15 @@ async function serveApi(
       );
     const body = request.method === "POST" ? await readBody(request) : undefined;
     const parsed: unknown = body === undefined || body.length === 0 ? undefined : JSON.parse(body.toString());
-    return sendJson(response, 200, (await lab(path.slice("lab/".length), parsed)) ?? {});
+    const change = changeOf(options, request);
+    change.reply ??= lab(path.slice("lab/".length), parsed);
+    return sendJson(response, 200, (await change.reply) ?? {});
   }
   return sendError(response, 404, "The console's API does not have this method and path.");
 }
 
 async function serve(
-  options: ConsoleServerOptions,
+  options: ServerState,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -154,8 +180,9 @@ async function serve(
 
 /** Creates the console's HTTP server, which is not listening yet. */
 export function createConsoleServer(options: ConsoleServerOptions): Server {
+  const state: ServerState = { ...options, changes: new Map() };
   return createServer((request, response) => {
-    serve(options, request, response).catch((error: unknown) => {
+    serve(state, request, response).catch((error: unknown) => {
       const message = error instanceof Error ? error.message : String(error);
       if (response.headersSent) response.destroy();
       else sendError(response, error instanceof BodyTooLarge ? 413 : 502, message);

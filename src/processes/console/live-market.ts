@@ -183,6 +183,11 @@ export class LiveMarket {
     return this.#watchAbortController !== undefined;
   }
 
+  /** Whether the console has timed an order. Nothing else stores that time. */
+  get hasTimings(): boolean {
+    return this.#retainedFrames.some(({ kind }) => kind === "orders");
+  }
+
   publish(frame: Frame): void {
     if (frame.kind === "events") {
       const before = this.#latestFrameByKind.get("events");

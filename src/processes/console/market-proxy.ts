@@ -101,6 +101,8 @@ function readAbortSignal(path: string, response: ServerResponse): AbortSignal {
 
 export interface ProxyOptions {
   readonly hideHolds: boolean;
+  /** When the page first sent this request, in Unix milliseconds. An order has waited since then. */
+  readonly sentAt: number;
   /** Called for each order that the page places. */
   readonly placed: (order: TimedOrder) => void;
 }
@@ -111,7 +113,7 @@ export async function proxyToMarket(
   path: string,
   request: IncomingMessage,
   response: ServerResponse,
-  { hideHolds, placed }: ProxyOptions,
+  { hideHolds, sentAt, placed }: ProxyOptions,
 ): Promise<void> {
   const { method = "GET" } = request;
   const body = method === "GET" ? undefined : await readBody(request);
@@ -120,8 +122,6 @@ export async function proxyToMarket(
     const value = request.headers[name];
     if (typeof value === "string") headers.set(name, value);
   }
-  const sentAt = Date.now();
-  const started = performance.now();
   const signal = method === "GET" ? readAbortSignal(path, response) : undefined;
   if (method === "GET" && isCsvExport(path) && !/^(-\/)?changes/.test(path)) {
     // Stream the export, because it may not fit in memory. The export of stock movements (`changes`) is the exception:
@@ -140,9 +140,8 @@ export async function proxyToMarket(
   });
   // Unlike `reply.text()`, this keeps the byte order mark, by which spreadsheets recognise UTF-8.
   const text = hideHolds ? truncateHoldIds(content.toString()) : content.toString();
-  const tookMs = performance.now() - started;
   if (method === "POST" && path === "orders" && reply.ok) {
-    const order = parseTimedOrder(text, sentAt, tookMs);
+    const order = parseTimedOrder(text, sentAt, Date.now() - sentAt);
     if (order !== undefined) placed(order);
   }
   for (const name of forwardedResponseHeaders) {

@@ -1,7 +1,7 @@
 /** Traces an order's path through the system, using the market's API, a replica's log, and the console's own observations. */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { type LogEntry, leaseHolders, type OrderTrace } from "../../ui/model/trace.ts";
+import { faultsBetween, type LogEntry, leaseHolders, type OrderTrace } from "../../ui/model/trace.ts";
 import { replayLog } from "../inspection/replayed-log.ts";
 import { replicaFilesOf } from "../inspection/replica-files.ts";
 import { readLoggedEvents } from "../supervisor/children/logged-events.ts";
@@ -89,8 +89,8 @@ export async function traceOrder(
   const position = found.position ?? shown;
   const timing = live.orderTiming(number);
   const appended = found.entry?.at ?? Date.parse(body.data.at);
-  const from = (timing?.sentAt ?? appended) - eventWindowMs;
-  const to = (timing === undefined ? appended : timing.sentAt + timing.tookMs) + eventWindowMs;
+  const from = timing?.sentAt ?? appended;
+  const to = from + (timing?.tookMs ?? 0);
   const past = readLoggedEvents(join(directory, "logs"));
   const isLeader = ({ event }: (typeof past)[number], term: number): boolean =>
     event.kind === "state-changed" && event.state === "leader" && event.term === term;
@@ -104,6 +104,9 @@ export async function traceOrder(
     holders: leader === undefined ? [] : leaseHolders(past, leader, appended),
     ...(timing !== undefined && { timing }),
     replicas: position === undefined ? [] : live.commits.timesOf(position),
-    events: live.describeEvents(past.filter(({ at }) => at >= from && at <= to)),
+    events: live.describeEvents(
+      past.filter(({ at }) => at >= from - eventWindowMs && at <= to + eventWindowMs),
+    ),
+    faults: faultsBetween(past, from, to),
   };
 }

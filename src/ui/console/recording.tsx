@@ -14,6 +14,7 @@ const actions: ConsoleActions = {
   go: () => undefined,
   fault: rejectAction,
   market: rejectAction,
+  unanswered: () => [],
   ask: rejectAction,
   confirmSimulation: () => undefined,
 };

@@ -3,7 +3,7 @@
  * and published systems by what their tiers hold and answer. A conclusion that needs an unknown fact is left out.
  */
 import { type ObservedCluster, unknownProcesses } from "../../health/observed-cluster.ts";
-import { findProblems, majorityProblem, type Problem } from "../../health/problems.ts";
+import { findProblems, majorityProblem, type Problem, unsafeProtocolProblem } from "../../health/problems.ts";
 import { tierProblems } from "./tier-verdicts.ts";
 
 export interface Judgment {
@@ -43,7 +43,9 @@ function judgePublished(cluster: ObservedCluster): Judgment {
   // Only Replay has `unknown`. The live screens name a user's own front-end as such.
   const isUnknown = cluster.unknown?.some(({ role }) => role === "frontend");
   const ofFrontend = isDown ? [noFrontendProblem] : isUnknown ? [partialStateProblem] : [];
-  const problems = findProblems(cluster, [...ofFrontend, ...seen]);
+  const problems = findProblems(cluster, [...ofFrontend, ...seen]).filter(
+    (each) => each !== unsafeProtocolProblem,
+  );
   return { outage: isDown ? noFrontendProblem.outage : seen[0]?.title, problems };
 }
 

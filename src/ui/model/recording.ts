@@ -179,6 +179,15 @@ export function applyEvent(before: ReplayState, logged: TimelineEvent): ReplaySt
   };
 }
 
+/** Leaves out the replicas that were removed from the market. */
+export const presentProcesses = (
+  rows: readonly ProcessRow[],
+  members: ReplayState["members"],
+): readonly ProcessRow[] =>
+  withMemberships(rows, members && { members }).filter(
+    ({ membership, life }) => membership !== "none" || life !== "down",
+  );
+
 /** Reconstructs the cluster's status after the first `count` events of a recording. */
 export function clusterAfterEvents(recording: Recording, count: number): ObservedCluster {
   const { market, resource, engine = "unknown", protocol, names = [], start = emptyReplayState } = recording;
@@ -192,10 +201,10 @@ export function clusterAfterEvents(recording: Recording, count: number): Observe
     .map(processIdentity)
     .sort((a, b) => processRoles.indexOf(a.role) - processRoles.indexOf(b.role) || a.id - b.id);
   const unknown = all.filter(({ name }) => !rows[name]);
-  const processes = withMemberships(
+  const processes = presentProcesses(
     all.flatMap(({ name }) => rows[name] ?? []),
-    members && { members },
-  ).filter(({ membership, life }) => membership !== "none" || life !== "down");
+    members,
+  );
   const { hasLeader } = courseServers(protocol);
   const lacksLeader = ({ role, up, pid, leader }: ProcessRow): boolean =>
     up &&

@@ -4,6 +4,7 @@ import { makeClusterStatus } from "../../health/cluster.test-support.ts";
 import type { ObservedCluster } from "../../health/observed-cluster.ts";
 import type { TierContents } from "../../protocol/tier-contents.ts";
 import { lastingFindings } from "./tier-findings.ts";
+import { tierMarks } from "./tier-marks.ts";
 import { judgeTierPromises, tierProblems } from "./tier-verdicts.ts";
 
 const observe = (contents: Readonly<Record<string, TierContents>>): ObservedCluster =>
@@ -33,7 +34,10 @@ test("a follower that gets no orders is found, however fast the leader takes the
 
 test("a difference in orders that are no longer shown is found by the logs' sizes or hashes", () => {
   assert.deepEqual(kinds(observe({ "order-1": log(90, 90), "order-3": log(90, 91) })), ["older-orders"]);
-  assert.deepEqual(kinds(observe({ "order-1": log(90, 91, "b"), "order-3": log(90, 91) })), ["older-orders"]);
+  assert.deepEqual(kinds(observe({ "order-1": log(90, 91, "b"), "order-3": log(90, 91) })), [
+    "older-orders",
+    "older-orders",
+  ]);
   assert.deepEqual(kinds(observe({ "order-1": log(90, 91), "order-3": log(90, 91) })), []);
 });
 
@@ -65,4 +69,45 @@ test("the worst finding comes first, and no fact is stated twice", () => {
   const oversold = observe({ "order-1": stock(-1), "catalog-1": stock(-1) });
   const [problem] = tierProblems({ ...oversold, earlier: oversold.processes });
   assert.equal(problem?.meaning.match(/Tux/g)?.length, 1);
+});
+
+test("a catalog that is always one order ahead is not marked, but one that stays ahead is", () => {
+  const trading = (volume: number): ObservedCluster =>
+    observe({
+      "catalog-1": { stock: { size: 1, items: [{ name: "Tux", quantity: 9, first: 9, volume }] } },
+      "order-3": {
+        log: {
+          size: 9,
+          hash: "a",
+          from: 0,
+          latest: [],
+          totals: { size: 1, items: [{ name: "Tux", buy: 4, sell: volume - 5 }] },
+        },
+      },
+    });
+  assert.deepEqual(kinds(trading(90), trading(50)), []);
+  assert.deepEqual(tierMarks({ ...trading(90), earlier: trading(90).processes }), [
+    { table: "stock", row: "Tux", column: "catalog-1", word: "(1 without an order)" },
+  ]);
+});
+
+test("a request id that a restarted front-end uses again is no repeated order", () => {
+  const execution = (at: number) =>
+    ({ number: at, name: "Tux", side: "buy", quantity: 1, request: "a", at }) as const;
+  const startedAt = (at: number): ObservedCluster =>
+    observe({
+      "order-3": { executions: { latest: [execution(1)], repeated: [[execution(1), execution(3)]] } },
+      "frontend-1": {
+        clients: {
+          answered: 1,
+          failed: 0,
+          latest: [],
+          confirmed: [],
+          failing: {},
+          refused: ["a"],
+          startedAt: at,
+        },
+      },
+    });
+  assert.deepEqual([kinds(startedAt(0)), kinds(startedAt(2))], [["twice", "refused"], []]);
 });

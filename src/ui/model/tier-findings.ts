@@ -1,14 +1,14 @@
 /** Compares what the tiers of a published system hold with each other, and with what clients were told. */
 
-import { type ObservedCluster, unknownProcesses } from "../../health/observed-cluster.ts";
+import { type ObservedCluster, seenContents } from "../../health/observed-cluster.ts";
 import type { ProcessRow } from "../../protocol/process.ts";
 import type {
   ClientAnswer,
   ClientRequestKind,
   OrderLogContents,
   SeenOrder,
-  TierContents,
 } from "../../protocol/tier-contents.ts";
+import { type StockSum, stockSum } from "./stock-sums.ts";
 
 /**
  * Tiers also differ while a message is on its way, and they are not observed at the same instant. So a difference is
@@ -25,35 +25,26 @@ export type Finding =
     }
   /** The leader's log lacks an order that a client was told of, or has another one under its number. */
   | { readonly kind: "lost"; readonly server: string; readonly order: SeenOrder }
+  /** One request has led to two orders, which may have the same number. */
+  | {
+      readonly kind: "twice";
+      readonly server: string;
+      readonly order: SeenOrder;
+      readonly firstNumber: number;
+    }
+  /** The order exists, but its client was refused. */
+  | { readonly kind: "refused"; readonly server: string; readonly order: SeenOrder }
+  /** It has both counts, so it lasts only while the item is not traded. Orders on their way cause such differences too. */
+  | ({ readonly kind: "wrong-sum"; readonly name: string } & StockSum["mismatches"][number])
   | { readonly kind: "oversold"; readonly server: string; readonly name: string }
   | { readonly kind: "stale"; readonly name: string; readonly cached: number }
   /** A log ends so far behind another that it lacks more orders than that one shows. `last` is -1 if it is empty. */
   | { readonly kind: "behind"; readonly server: string; readonly last: number }
   | { readonly kind: "missing"; readonly server: string; readonly number: number }
   | { readonly kind: "differing"; readonly number: number }
-  /** The logs' sizes or hashes show a difference that is too old for their `latest`. */
-  | { readonly kind: "older-orders" }
+  /** The log's size or hash shows that it lacks an order, or has another one, that is too old for its `latest`. */
+  | { readonly kind: "older-orders"; readonly server: string }
   | { readonly kind: "unequal-stock"; readonly name: string; readonly spread: number };
-
-/** All servers of a tier, including those that are not observed. */
-export const serverNames = (cluster: ObservedCluster, tier: "order" | "catalog"): readonly string[] =>
-  [...cluster.processes, ...unknownProcesses(cluster)]
-    .filter(({ role }) => role === tier)
-    .sort((a, b) => a.id - b.id)
-    .map(({ name }) => name);
-
-/** One part of the contents, by the name of each tier that has reported it. A stopped tier's last report may be outdated. */
-export function seenContents<Part extends keyof TierContents>(
-  rows: readonly ProcessRow[],
-  part: Part,
-): ReadonlyMap<string, NonNullable<TierContents[Part]>> {
-  return new Map(
-    rows.flatMap(({ name, up, silent, contents }) => {
-      const seen = up && !silent ? contents?.[part] : undefined;
-      return seen === undefined ? [] : [[name, seen] as const];
-    }),
-  );
-}
 
 /** The quantities of each item, by the name of each catalog that has reported the item. */
 export function seenStock(rows: readonly ProcessRow[]): ReadonlyMap<string, ReadonlyMap<string, number>> {
@@ -76,6 +67,11 @@ export const orderNumbers = (logs: Iterable<OrderLogContents>): readonly number[
 const isSameOrder = (a: SeenOrder, b: SeenOrder): boolean =>
   a.name === b.name && a.side === b.side && a.quantity === b.quantity;
 
+/** A server ignores its leader's order if it has another one under that number. */
+export function hasOtherOrder(log: OrderLogContents | undefined, order: SeenOrder): boolean {
+  return !isSameOrder(orderIn(log, order.number) ?? order, order);
+}
+
 function logDifferences(rows: readonly ProcessRow[], leader: string | null): readonly Finding[] {
   const logs = seenContents(rows, "log");
   const all = [...logs.values()];
@@ -95,25 +91,41 @@ function logDifferences(rows: readonly ProcessRow[], leader: string | null): rea
   });
   // While orders arrive, the logs end at different numbers, and only their counts of skipped numbers can be compared.
   const gaps = ({ size, latest }: OrderLogContents): number => (latest[0]?.number ?? Number.NaN) - size;
-  const hasOlder = all.some((a) =>
-    all.some((b) => gaps(a) > gaps(b) || (a.size === b.size && a.hash !== b.hash)),
-  );
+  const older = [...logs]
+    .filter(([, a]) => all.some((b) => gaps(a) > gaps(b) || (a.size === b.size && a.hash !== b.hash)))
+    .map(([server]): Finding => ({ kind: "older-orders", server }));
   const [clients] = seenContents(rows, "clients").values();
   const lost = (clients?.confirmed ?? []).flatMap((order): readonly Finding[] => {
     const kept = orderIn(logs.get(leader ?? ""), order.number);
     if (leader === null || kept === undefined || (kept !== null && isSameOrder(kept, order))) return [];
     return [{ kind: "lost", server: leader, order }];
   });
-  return [
-    ...lost,
-    ...behind,
-    ...found,
-    ...(hasOlder && found.length === 0 ? [{ kind: "older-orders" } as const] : []),
-  ];
+  return [...lost, ...behind, ...found, ...(found.length === 0 ? older : [])];
+}
+
+/** Compares the orders with the requests. A former front-end's requests do not count, because their ids are in use again. */
+function requestDifferences(rows: readonly ProcessRow[]): readonly Finding[] {
+  const [{ startedAt = Number.POSITIVE_INFINITY, refused = [] } = {}] = seenContents(
+    rows,
+    "clients",
+  ).values();
+  const logs = seenContents(rows, "log");
+  return [...seenContents(rows, "executions")].flatMap(([server, { latest, repeated }]) => [
+    ...repeated
+      .filter(
+        (pair) => pair[0].at >= startedAt && !pair.every((order) => hasOtherOrder(logs.get(server), order)),
+      )
+      .map(([first, order]): Finding => ({ kind: "twice", server, order, firstNumber: first.number })),
+    ...latest
+      .filter(({ at, request }) => at >= startedAt && refused.includes(request))
+      .filter((order) => !hasOtherOrder(logs.get(server), order))
+      .map((order): Finding => ({ kind: "refused", server, order })),
+  ]);
 }
 
 /** The differences in one observation. Without a leader, each order server has orders of its own, so logs are not compared. */
-export function findDifferences({ processes, leader, isLeaderless }: ObservedCluster): readonly Finding[] {
+export function findDifferences(cluster: ObservedCluster): readonly Finding[] {
+  const { processes, leader, isLeaderless } = cluster;
   const stock = seenStock(processes);
   const [cache] = seenContents(processes, "cache").values();
   const stale = (cache?.first ?? [])
@@ -129,14 +141,22 @@ export function findDifferences({ processes, leader, isLeaderless }: ObservedClu
         units < 0 ? [{ kind: "oversold", server, name } as const] : [],
       ),
       ...(spread > 0 ? [{ kind: "unequal-stock", name, spread } as const] : []),
+      ...stockSum(cluster, name).mismatches.map(
+        (counts): Finding => ({ kind: "wrong-sum", name, ...counts }),
+      ),
     ];
   });
-  return [...(isLeaderless ? [] : logDifferences(processes, leader)), ...ofStock, ...stale];
+  return [
+    ...(isLeaderless ? [] : logDifferences(processes, leader)),
+    ...requestDifferences(processes),
+    ...ofStock,
+    ...stale,
+  ];
 }
 
 const severityRank: Readonly<Record<Finding["kind"], number>> = {
-  ...{ failing: 0, lost: 1, oversold: 2, differing: 3 },
-  ...{ behind: 4, missing: 4, "older-orders": 4, "unequal-stock": 4, stale: 5 },
+  ...{ failing: 0, lost: 1, twice: 1, refused: 1, oversold: 2, differing: 3 },
+  ...{ behind: 4, missing: 4, "older-orders": 4, "unequal-stock": 4, "wrong-sum": 5, stale: 6 },
 };
 
 /** The requests that fail, and the differences that have lasted, the worst first. */

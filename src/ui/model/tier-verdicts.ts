@@ -1,18 +1,12 @@
 /** Words the findings about a published system (tier-findings.ts): as problems, and as verdicts on its own promises. */
 
-import type { ObservedCluster } from "../../health/observed-cluster.ts";
+import { type ObservedCluster, seenContents, serverNames } from "../../health/observed-cluster.ts";
 import type { Problem } from "../../health/problems.ts";
 import type { SeenOrder } from "../../protocol/tier-contents.ts";
+import { plural } from "../shared/format.ts";
 import type { PromiseVerdict } from "./frames.ts";
-import {
-  type Finding,
-  findDifferences,
-  lastingFindings,
-  orderIn,
-  seenContents,
-  seenStock,
-  serverNames,
-} from "./tier-findings.ts";
+import { stockSum } from "./stock-sums.ts";
+import { type Finding, findDifferences, lastingFindings, orderIn, seenStock } from "./tier-findings.ts";
 
 const factsShownMax = 3;
 
@@ -35,6 +29,27 @@ function describe(finding: Finding, { processes }: ObservedCluster): readonly [t
       const fact = `A client got the number ${order.number} for ${orderText(order)}, which ${server} does not have.`;
       return ["The leader lacks a confirmed order", fact];
     }
+    case "twice": {
+      const { firstNumber, order } = finding;
+      const [low, high] = [firstNumber, order.number].sort((a, b) => a - b);
+      const numbers = low === high ? `both times as number ${low}` : `as the numbers ${low} and ${high}`;
+      return [
+        "An order was carried out twice",
+        `One request to ${orderText(order)} was carried out ${numbers}.`,
+      ];
+    }
+    case "refused": {
+      const { order } = finding;
+      return [
+        "A refused order exists",
+        `A client was refused, but has order ${order.number}: ${orderText(order)}.`,
+      ];
+    }
+    case "wrong-sum": {
+      const { name, server, traded, ordered } = finding;
+      const fact = `${name}: ${server} has traded ${plural(traded, "unit")}, and the orders have ${ordered}.`;
+      return ["The stock does not match the orders", fact];
+    }
     case "oversold":
       return ["An item is oversold", `${finding.name}: ${stockOf(finding.name)}.`];
     case "stale":
@@ -51,7 +66,7 @@ function describe(finding: Finding, { processes }: ObservedCluster): readonly [t
     case "differing":
       return ["The order logs differ", `The number ${finding.number} stands for different orders.`];
     case "older-orders":
-      return ["The order logs differ", "The difference is in older orders than those shown."];
+      return ["The order logs differ", `${finding.server} differs in older orders than those shown.`];
     case "unequal-stock":
       return ["The catalogs differ", `${finding.name}: ${stockOf(finding.name)}.`];
   }
@@ -134,6 +149,23 @@ function comparedPromises(cluster: ObservedCluster): readonly ComparedPromise[] 
       brokenBy: ["oversold"],
       compared: ["Items", stock.size],
       unseen: unseenCatalogs,
+    },
+    {
+      title: "Stock adds up",
+      text: "Each traded unit belongs to an order.",
+      brokenBy: ["wrong-sum"],
+      compared: [
+        "Items",
+        [...stock.keys()].filter((name) => stockSum(cluster, name).orders !== undefined).length,
+      ],
+      unseen: unseenCatalogs,
+    },
+    {
+      title: "At most once",
+      text: "A request leads to at most one order, and a refused one to none.",
+      brokenBy: ["twice", "refused"],
+      compared: ["Latest orders", clients?.confirmed.length ?? 0],
+      unseen: serverNames(cluster, "order").filter((name) => !logs.has(name)),
     },
     ...(isLeaderless ? ofCatalogs : ofReplicas),
   ];

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { explainOrderDelay, leaseHolders } from "./trace.ts";
+import fc from "fast-check";
+import { testSeed } from "../../../scripts/test-seed.ts";
+import type { TimelineEvent } from "../../protocol/timeline.ts";
+import { explainOrderDelay, faultsBetween, leaseHolders } from "./trace.ts";
 
 const makeOrderTiming = (tookMs: number) => ({
   number: 1,
@@ -29,18 +32,22 @@ const electedEvent = {
 test("the explanation of a slow order names the fault and the newly elected leader that answered the order", () => {
   const events = [killedEvent, electedEvent];
   assert.match(
-    explainOrderDelay({ timing: makeOrderTiming(900), events }),
+    explainOrderDelay({ timing: makeOrderTiming(900), events, faults: [] }),
     /because order-3 was killed\. Then order-2 was elected/,
   );
-  assert.match(explainOrderDelay({ timing: makeOrderTiming(20), events }), /usual way/);
-  assert.match(explainOrderDelay({ timing: makeOrderTiming(900), events: [] }), /cause is unknown/);
-  assert.match(explainOrderDelay({ events }), /client is unknown/);
+  assert.match(explainOrderDelay({ timing: makeOrderTiming(20), events, faults: [] }), /usual way/);
+  assert.match(
+    explainOrderDelay({ timing: makeOrderTiming(900), events: [], faults: [] }),
+    /cause is unknown/,
+  );
+  assert.match(explainOrderDelay({ events, faults: [] }), /client is unknown/);
 });
 
 test("a failover explains a slow order only if the order waited during it", () => {
   const explain = (killedAt: number, electedAt: number): string =>
     explainOrderDelay({
       timing: makeOrderTiming(200),
+      faults: [],
       events: [
         { ...killedEvent, at: killedAt },
         { ...electedEvent, at: electedAt },
@@ -65,4 +72,53 @@ test("the console counts a front-end as a lease holder from the grant until the 
   const held = [20, 40, 50, 60].map((at) => leaseHolders(events, "order-3", at));
   assert.deepEqual(leaseHolders(events, "order-3", 38), ["frontend-2"], "it had expired before");
   assert.deepEqual(held, [["frontend-1", "frontend-2"], ["frontend-2"], ["frontend-1", "frontend-2"], []]);
+});
+
+test("a trace names exactly the faults that held while the order waited, however early they began", () => {
+  type Event = TimelineEvent["event"];
+  const faults: readonly (readonly [process: string, begin: Event, end: Event, clause: string])[] = [
+    ["order-1", { kind: "process-paused" }, { kind: "process-resumed" }, "order-1 was paused"],
+    ["order-2", { kind: "process-killed" }, { kind: "process-ready", tookMs: 1 }, "order-2 was down"],
+    ["order-3", { kind: "disk-full" }, { kind: "disk-freed" }, "the disk of order-3 was full"],
+    [
+      "order-1",
+      { kind: "link-cut", peer: "order-2", oneWay: false },
+      { kind: "links-healed" },
+      "order-1 was cut off from order-2",
+    ],
+    [
+      "order-3",
+      { kind: "link-slowed", delayMs: 9, loss: 0 },
+      { kind: "links-healed" },
+      "the links of order-3 were delayed by 9 ms",
+    ],
+  ];
+  const periods = fc.uniqueArray(fc.integer({ min: 1, max: 100_000 }), { minLength: 12, maxLength: 12 });
+  const property = fc.property(periods, fc.constantFrom(20, 900, undefined), (times, tookMs) => {
+    const period = (i: number): number[] => times.slice(2 * i, 2 * i + 2).sort((a, b) => a - b);
+    const [from = 0, to = 0] = period(5);
+    const events: TimelineEvent[] = [
+      { at: 0, process: "order-3", event: { kind: "process-ready", tookMs: 1 } },
+    ];
+    const held = faults.flatMap(([process, begin, end, clause], i) => {
+      const [began = 0, ended = 0] = period(i);
+      events.push({ at: began, process, event: begin }, { at: ended, process, event: end });
+      return began < to && ended > from ? clause : [];
+    });
+    const found = faultsBetween(
+      events.sort((a, b) => a.at - b.at),
+      from,
+      to,
+    );
+    const text = explainOrderDelay({
+      ...(tookMs && { timing: makeOrderTiming(tookMs) }),
+      events: [],
+      faults: found,
+    });
+    assert.deepEqual(
+      faults.map(([, , , clause]) => clause).filter((clause) => text.includes(clause)),
+      held,
+    );
+  });
+  fc.assert(property, { seed: testSeed });
 });

@@ -1,6 +1,9 @@
 /** Traces one order's path through the cluster. */
+
+import { mergeOppositeLinkCuts } from "../../health/problems.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import type { FormattedEvent, TimedOrder } from "./frames.ts";
+import { applyEvent, emptyReplayState, presentProcesses, type ReplayState } from "./recording.ts";
 
 export interface LogEntry {
   readonly index: number;
@@ -39,6 +42,39 @@ export interface OrderTrace {
   readonly timing?: TimedOrder;
   /** The cluster events from shortly before the order until shortly after its answer. */
   readonly events: readonly FormattedEvent[];
+  /** Every fault that held while the order waited, or without `timing` when it was appended, each as a clause. */
+  readonly faults: readonly string[];
+}
+
+function faultsIn({ rows, links, members }: ReplayState): readonly string[] {
+  const processes = presentProcesses(
+    Object.values(rows).filter((row) => row !== null),
+    members,
+  );
+  return [
+    ...processes.flatMap(({ name, life }) =>
+      life === "ready" ? [] : `${name} was ${life === "paused" ? life : "down"}`,
+    ),
+    ...processes.flatMap(({ name, diskFull }) => (diskFull ? `the disk of ${name} was full` : [])),
+    ...mergeOppositeLinkCuts(links.cuts).map(({ from, to, isOneWay }) =>
+      isOneWay ? `${from} could not send to ${to}` : `${from} was cut off from ${to}`,
+    ),
+    ...links.slows.map(
+      ({ name, delayMs, loss }) =>
+        `the links of ${name} were delayed by ${delayMs} ms${loss > 0 ? " and lossy" : ""}`,
+    ),
+  ];
+}
+
+/** The faults that held at any moment from `from` to `to`, however early they began. `events` must be sorted by time. */
+export function faultsBetween(events: readonly TimelineEvent[], from: number, to: number): readonly string[] {
+  let state = events.filter(({ at }) => at <= from).reduce(applyEvent, emptyReplayState);
+  const faults = new Set(faultsIn(state));
+  for (const event of events.filter(({ at }) => at > from && at <= to)) {
+    state = applyEvent(state, event);
+    for (const fault of faultsIn(state)) faults.add(fault);
+  }
+  return [...faults];
 }
 
 /**
@@ -77,10 +113,16 @@ export const slowOrderMs = 100;
 
 const isElection = ({ kind, tone }: FormattedEvent): boolean => kind === "state-changed" && tone === "good";
 
-/** Why an order was slow, as one sentence. */
-export function explainOrderDelay({ timing, events }: Pick<OrderTrace, "timing" | "events">): string {
-  if (timing === undefined) return "Its client is unknown, so nobody knows how long it waited.";
-  if (timing.tookMs < slowOrderMs) return "It took its usual way: nothing delayed it.";
+/** Why an order was slow, and which faults held meanwhile. */
+export function explainOrderDelay({
+  timing,
+  events,
+  faults,
+}: Pick<OrderTrace, "timing" | "events" | "faults">): string {
+  const list = new Intl.ListFormat("en").format(faults);
+  const meanwhile = faults.length === 0 ? "" : ` At that time, ${list}.`;
+  if (timing === undefined) return `Its client is unknown, so nobody knows how long it waited.${meanwhile}`;
+  if (timing.tookMs < slowOrderMs) return `It took its usual way: nothing delayed it.${meanwhile}`;
   const { sentAt, tookMs } = timing;
   const untilAnswer = events.filter(({ at }) => at <= sentAt + tookMs);
   const during = untilAnswer.filter(({ at }) => at >= sentAt);
@@ -88,10 +130,11 @@ export function explainOrderDelay({ timing, events }: Pick<OrderTrace, "timing" 
   const sinceElection = untilAnswer.slice(
     untilAnswer.findLastIndex((event) => event.at < sentAt && isElection(event)) + 1,
   );
-  return (
-    describeDelayCause(during.some(isElection) ? sinceElection : during) ??
-    "No failure or election was seen while it waited, so the cause is unknown."
-  );
+  const cause = describeDelayCause(during.some(isElection) ? sinceElection : during);
+  if (cause !== undefined) return cause + meanwhile;
+  return faults.length > 0
+    ? `It probably waited because ${list}.`
+    : "No failure or election was seen while it waited, so the cause is unknown.";
 }
 
 /** Finds the failure or election in `events` that probably delayed a request, and describes it in words. */

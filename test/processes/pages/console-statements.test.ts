@@ -1,7 +1,8 @@
 /**
  * Draws kills, pauses and restarts for each system, and for the published ones also cuts, heals and requests. Once a state
  * has settled, the console's statements, live and in Replay, must agree with the operating system, with what a client was
- * told, and with the tiers' files. Each published system begins with its typical faults, which a browser watches too.
+ * told, and with the tiers' files. Each published system begins with its typical faults, and with the manual's in a drawn
+ * order, which a browser watches too. Bazaar begins with drawn presses of buttons (drawn-presses.test-support.ts).
  */
 
 import assert from "node:assert/strict";
@@ -16,7 +17,7 @@ import type { Browser, Page } from "playwright-core";
 import type { Market } from "../../../lab/harness/market.ts";
 import { eventually, poll } from "../../../lab/harness/wait.ts";
 import { testSeed } from "../../../scripts/test-seed.ts";
-import type { ObservedCluster } from "../../../src/health/observed-cluster.ts";
+import { type ObservedCluster, seenContents } from "../../../src/health/observed-cluster.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { byDepth } from "../../../src/lib/depth.test-support.ts";
 import { choosePort } from "../../../src/lib/net/choose-port.test-support.ts";
@@ -25,7 +26,9 @@ import { readLoggedEvents } from "../../../src/processes/supervisor/children/log
 import { dialectNames } from "../../../src/protocol/dialects.ts";
 import { judgeCluster } from "../../../src/ui/model/judge-cluster.ts";
 import { clusterAfterEvents, type Recording } from "../../../src/ui/model/recording.ts";
-import { type Finding, lastingFindings, seenContents } from "../../../src/ui/model/tier-findings.ts";
+import { stockSum } from "../../../src/ui/model/stock-sums.ts";
+import { type Finding, lastingFindings } from "../../../src/ui/model/tier-findings.ts";
+import { tierMarks } from "../../../src/ui/model/tier-marks.ts";
 import { judgeTierPromises } from "../../../src/ui/model/tier-verdicts.ts";
 import { applyFrame, emptyViewState, type ViewState } from "../../../src/ui/model/view-state.ts";
 import {
@@ -34,8 +37,9 @@ import {
   launchChromium,
   skipWithoutChromium,
 } from "../browser.test-support.ts";
-import { registerCleanup, startMarket, temporaryDirectory } from "../market.test-support.ts";
-import { initialQuantity, TierWitness, toys } from "./tier-witness.test-support.ts";
+import { isFullDepth, registerCleanup, startMarket, temporaryDirectory } from "../market.test-support.ts";
+import { drawPresses } from "./drawn-presses.test-support.ts";
+import { type Claims, initialQuantity, TierWitness, toys } from "./tier-witness.test-support.ts";
 
 const systems = ["bazaar", ...dialectNames] as const;
 type System = (typeof systems)[number];
@@ -54,9 +58,10 @@ interface Trial {
   readonly witness: TierWitness;
   readonly lives: Lives;
   readonly history: string[];
+  draw<T>(choices: readonly T[]): T;
 }
 
-const drawnFaults = byDepth(2, 4, 20);
+const drawnFaults = byDepth(2, 3, 20);
 /** The systems that also run beyond the 10,000 events of a recording, which is the costly part. */
 const floodedSystems = byDepth<readonly System[]>(["asterix"], ["asterix", "bazaar"], systems);
 const settleTimeoutMs = 60_000;
@@ -166,6 +171,11 @@ function findingText(finding: Finding): string {
       return `failing ${finding.requestKind}`;
     case "lost":
       return `lost ${finding.order.number} ${finding.order.quantity} ${finding.order.name}`;
+    case "twice":
+    case "refused":
+      return `${finding.kind} ${finding.order.quantity} ${finding.order.name}`;
+    case "wrong-sum":
+      return `wrong-sum ${finding.server} ${finding.name} ${finding.traded - finding.ordered}`;
     case "stale":
     case "unequal-stock":
       return `${finding.kind} ${finding.name}`;
@@ -176,6 +186,12 @@ function findingText(finding: Finding): string {
 
 const cachedItems = ({ processes }: ObservedCluster): readonly { name: string; quantity: number }[] =>
   [...seenContents(processes, "cache").values()].flatMap(({ first }) => first.flatMap(({ items }) => items));
+
+const claimsOf = (cluster: ObservedCluster): Claims => ({
+  cached: cachedItems(cluster).map(({ name }) => name),
+  findings: [...new Set(lastingFindings(cluster).map(findingText))].sort(),
+  sums: toys.map((toy) => stockSum(cluster, toy).expected),
+});
 
 /** What the console states about a published system, in the witness's notation. */
 function tierStatements(cluster: ObservedCluster): object {
@@ -196,7 +212,8 @@ function tierStatements(cluster: ObservedCluster): object {
     answers: (clients?.latest.slice(-3) ?? []).map(
       ({ line, status, cache }) => `${line} ${status} ${cache === "hit"}`,
     ),
-    findings: lastingFindings(cluster).map(findingText).sort(),
+    findings: claimsOf(cluster).findings,
+    sums: claimsOf(cluster).sums,
     broken: judgeTierPromises(cluster).flatMap(({ title, verdict }) => (verdict === "broken" ? [title] : [])),
     hasAlarm: judgeCluster(cluster).outage !== undefined,
     leader: cluster.leader,
@@ -217,10 +234,9 @@ async function assertTierStatements({ market, page, lives, history, witness }: T
     // Without a front-end, no client can tell who leads. The console must still name no stopped process.
     const leader = ready.find((name) => name === (isServed ? named : cluster.leader)) ?? null;
     isOutdated = leader !== cluster.leader;
-    const cached = cachedItems(cluster).map(({ name }) => name);
     const real = {
       lives: livesByOperatingSystem(market, Object.keys(lives)),
-      ...witness.expect(ready, leader, cached),
+      ...witness.expect(ready, leader, claimsOf(cluster)),
       leader,
     };
     const live = tierStatements(cluster);
@@ -263,9 +279,9 @@ async function act(
   lives[name] = action === "kill" ? "down" : action === "pause" ? "paused" : "ready";
 }
 
-async function cut({ market, history }: Trial, a: string, b: string): Promise<void> {
-  history.push(`cut ${a} ${b}`);
-  await market.ask({ verb: "cut", a, b, oneWay: false });
+async function cut({ market, history }: Trial, a: string, b: string, oneWay = false): Promise<void> {
+  history.push(`cut ${a} ${b}${oneWay ? " --one-way" : ""}`);
+  await market.ask({ verb: "cut", a, b, oneWay });
 }
 
 async function heal({ market, history }: Trial): Promise<void> {
@@ -303,7 +319,7 @@ const typicalFaults: Partial<Record<System, (trial: Trial, see: See) => Promise<
     await trial.witness.order("Tux", 1);
     await act(trial, "resume", "order-3");
     await check(trial);
-    await see("Tiers", "buy 4 Tux differs", "buy 1 Tux differs");
+    await see("Tiers", /^buy 4 Tux .*differs/, /^buy 1 Tux .*differs/);
     await see("Processes", "The number 0 stands for different orders.", "The leader lacks a confirmed order");
   },
   async flask(trial, see) {
@@ -326,7 +342,148 @@ const typicalFaults: Partial<Record<System, (trial: Trial, see: See) => Promise<
   },
 };
 
-async function playTypicalFaults(t: TestContext, trial: Trial): Promise<void> {
+const leaderOf = async ({ witness }: Trial): Promise<string> =>
+  present((await witness.send("leader")).data.leader, "a leader");
+
+/** Asterix has no heartbeat, so it takes a request to replace its leader. */
+async function awaitSuccessor(trial: Trial, leader: string): Promise<void> {
+  if (trial.system === "asterix") await trial.witness.send("orders/0");
+  await eventually(
+    "a successor",
+    async () => ![leader, undefined].includes((await trial.witness.send("leader")).data.leader),
+    settleTimeoutMs,
+  );
+}
+
+interface ManualFault {
+  /** At the standard depth, only the first of these systems gets the fault. The typical faults are not repeated then. */
+  readonly systems: readonly System[];
+  readonly isTypical?: true;
+  readonly mark: RegExp;
+  /** Resolves to the row that must have the mark. */
+  cause(trial: Trial, leader: string, units: number): Promise<string | number | undefined>;
+}
+
+/** The faults of the manual's page about the published protocols. */
+const manualFaults: Readonly<Record<string, ManualFault>> = {
+  "a confirmed order is lost": {
+    systems: ["flask", "asterix", "toystore"],
+    mark: /lost/,
+    async cause(trial, leader, units) {
+      await cut(trial, leader, "followers");
+      const { data } = await trial.witness.order("Tux", units);
+      await act(trial, "kill", leader);
+      await heal(trial);
+      await awaitSuccessor(trial, leader);
+      return data.order_number;
+    },
+  },
+  "an order is carried out twice": {
+    systems: ["asterix"],
+    mark: /twice/,
+    async cause(trial, leader, units) {
+      await cut(trial, leader, "frontend-1", true);
+      return (await trial.witness.order("Tux", units)).data.order_number;
+    },
+  },
+  "an order is refused, but exists": {
+    systems: ["asterix"],
+    mark: /refused/,
+    async cause(trial, leader, units) {
+      await trial.witness.refill("Whale", units);
+      const { data } = await trial.witness.order("Tux");
+      await cut(trial, leader, "frontend-1", true);
+      assert.equal((await trial.witness.order("Whale", units)).status, 409);
+      return Number(data.order_number) + 1;
+    },
+  },
+  "stock is gone without an order": {
+    systems: ["toystore", "flask"],
+    mark: /\d+ without an order/,
+    async cause(trial, leader, units) {
+      await cut(trial, "catalog-1", leader, true);
+      await trial.witness.order("Whale", units);
+      return "Whale";
+    },
+  },
+  "stock is gone, and its only buyer was refused": {
+    systems: ["asterix"],
+    isTypical: true,
+    mark: /\d+ without an order/,
+    async cause(trial, leader, units) {
+      await trial.witness.refill("Whale", units);
+      await cut(trial, leader, "followers");
+      await cut(trial, leader, "frontend-1", true);
+      assert.equal((await trial.witness.order("Whale", units)).status, 409);
+      await act(trial, "kill", leader);
+      return "Whale";
+    },
+  },
+  "two orders have one number": {
+    systems: ["asterix", "toystore", "flask"],
+    isTypical: true,
+    mark: /differs/,
+    async cause(trial, leader, units) {
+      await cut(trial, leader, "followers");
+      const { data } = await trial.witness.order("Tux", units);
+      await act(trial, "pause", leader);
+      await heal(trial);
+      await awaitSuccessor(trial, leader);
+      await trial.witness.order("Tux");
+      await act(trial, "resume", leader);
+      return data.order_number;
+    },
+  },
+  "a stale item is shown": {
+    systems: dialectNames,
+    isTypical: true,
+    mark: /stale/,
+    async cause(trial) {
+      await trial.witness.lookUp("Fox");
+      await cut(trial, "catalogs", "frontend-1", true);
+      await trial.witness.order("Fox");
+      return "Fox";
+    },
+  },
+  "the last unit is sold twice": {
+    systems: ["pygmy", "asterix"],
+    mark: /oversold/,
+    async cause({ market, witness }) {
+      await witness.refill("Whale", 1);
+      await market.ask({ verb: "slow", name: "catalog-1", delayMs: 150, loss: 0 });
+      await Promise.all([witness.order("Whale"), witness.order("Whale")]);
+      return "Whale";
+    },
+  },
+};
+
+async function drawManualFaults(trial: Trial, see: See): Promise<void> {
+  const { system, page, witness, lives, history, draw } = trial;
+  let left = Object.entries(manualFaults).filter(([, { systems: all, isTypical }]) =>
+    isFullDepth ? all.includes(system) : all[0] === system && !isTypical,
+  );
+  while (left.length > 0) {
+    const [title, fault] = draw(left);
+    left = left.filter(([other]) => other !== title);
+    history.push(title);
+    // After two orders, all logs end at the same number again.
+    for (let orders = 0; orders < 2; orders++)
+      await eventually("an order", async () => (await witness.order("Tux")).status === 200, settleTimeoutMs);
+    const row = await fault.cause(trial, system === "pygmy" ? "" : await leaderOf(trial), draw([2, 3, 4]));
+    await heal(trial);
+    await check(trial);
+    const marks = tierMarks(present(page.view().cluster, "a status"));
+    assert.ok(
+      marks.some((each) => each.row === row && fault.mark.test(each.word)),
+      JSON.stringify({ history, row, marks }),
+    );
+    await see("Tiers", new RegExp(`^(–|-?\\d+|buy \\d+ \\w+) .*${fault.mark.source}`));
+    for (const name of Object.keys(lives)) if (lives[name] === "down") await act(trial, "start", name);
+  }
+}
+
+async function playInBrowser(t: TestContext, trial: Trial): Promise<void> {
+  const { system, page, witness } = trial;
   const errors: string[] = [];
   let tab: Page | undefined;
   if (skipWithoutChromium) t.diagnostic(skipWithoutChromium);
@@ -334,19 +491,32 @@ async function playTypicalFaults(t: TestContext, trial: Trial): Promise<void> {
     browser ??= launchChromium();
     tab = await (await browser).newPage({ reducedMotion: "reduce" });
     registerCleanup(t, () => tab?.close());
-    collectPageErrors(tab, trial.page.address, errors);
-    await tab.goto(trial.page.address);
+    tab.setDefaultTimeout(settleTimeoutMs);
+    collectPageErrors(tab, page.address, errors, { expectsRefusals: system === "bazaar" });
+    await tab.goto(page.address);
   }
-  await typicalFaults[trial.system]?.(trial, async (screen, ...texts) => {
+  const see: See = async (screen, ...texts) => {
     await tab?.getByRole("link", { name: screen, exact: true }).click();
-    for (const text of texts) await tab?.getByText(text).first().waitFor({ timeout: settleTimeoutMs });
-  });
-  if (tab === undefined) return;
-  if (trial.system === "toystore") await assertAccessible(tab, "Replay");
-  if (trial.system === "pygmy")
-    assert.doesNotMatch(present(await tab.getByRole("main").textContent(), "the screen"), /number/);
+    for (const text of texts) await tab?.getByText(text).first().waitFor();
+  };
+  if (system === "bazaar") {
+    if (tab) await drawPresses(tab, trial, byDepth(1, 1, 5));
+    await check(trial);
+  } else {
+    await witness.refill("Whale", 120);
+    await see("Tiers", "All is well", /^\+20$/);
+    assert.equal((await tab?.locator(".marked").count()) ?? 0, 0);
+    await typicalFaults[system]?.(trial, see);
+    if (tab && system === "toystore") await assertAccessible(tab, "Replay");
+    if (tab && system === "pygmy")
+      assert.doesNotMatch(present(await tab.getByRole("main").textContent(), "the screen"), /number/);
+    await drawManualFaults(trial, see);
+    await see("Timeline");
+    await tab?.locator(".summary.bad").getByRole("link").click();
+    await tab?.locator(".tiers .marked").first().waitFor();
+  }
   assert.deepEqual(errors, []);
-  await tab.close();
+  await tab?.close();
 }
 
 /** Tests by a look-up whether the console rightly shows this item as cached, or as not cached. */
@@ -360,18 +530,21 @@ async function assertCacheHas({ system, page, witness, history }: Trial, toy: st
 }
 
 async function drawFaults(t: TestContext, system: System): Promise<void> {
-  const words = system === "bazaar" ? [] : ["--protocol", system, "--cache", "2"];
+  const words = system === "bazaar" ? ["--control", "--lab"] : ["--protocol", system, "--cache", "2"];
   const definition = toyMarket(system === "bazaar" ? 100_000 : initialQuantity);
   const market = await startMarket(t, { definition, words }, { awaitsLeader: false });
   const page = await openConsole(t, market);
   const { processes, leader } = await market.status();
   const lives: Lives = Object.fromEntries(processes.map(({ name }) => [name, "ready"]));
   const history = [`BAZAAR_TEST_SEED=${testSeed}`];
-  const trial = { system, market, page, lives, history, witness: new TierWitness(system, market) };
+  const random = seededRandom(testSeed + systems.indexOf(system));
+  const draw = <T>(choices: readonly T[]): T =>
+    present(choices[Math.floor(random() * choices.length)], "a choice");
+  const trial = { system, market, page, lives, history, draw, witness: new TierWitness(system, market) };
 
   const requests = (await page.recording()).events.filter(({ kind }) => kind === "request-received");
   assert.deepEqual(requests, [], "the console's polls stay out of the log");
-  await (system === "bazaar" ? check(trial) : playTypicalFaults(t, trial));
+  await playInBrowser(t, trial);
   await act(trial, "kill", leader ?? "order-1");
   if (floodedSystems.includes(system)) {
     await displaceEvents(trial);
@@ -390,9 +563,6 @@ async function drawFaults(t: TestContext, system: System): Promise<void> {
     );
   }
 
-  const random = seededRandom(testSeed + systems.indexOf(system));
-  const draw = <T>(choices: readonly T[]): T =>
-    present(choices[Math.floor(random() * choices.length)], "a choice");
   const isServed = (): boolean => system !== "bazaar" && lives["frontend-1"] === "ready";
   let isCut = false;
   for (let step = 0; step < drawnFaults; step++) {
@@ -448,7 +618,10 @@ test("a user's own tier and a stopped tier are unknown, on the screens Tiers, Pr
   for (const screen of ["Tiers", "Replay"]) {
     await tab.getByRole("link", { name: screen, exact: true }).click();
     await tab.getByRole("heading", { name: screen, exact: true }).waitFor();
-    for (const name of ["Item catalog-1 catalog-2 catalog-3", "Tux 7 unknown unknown"])
+    for (const name of [
+      "Item First Refills Orders Sum catalog-1 catalog-2 catalog-3",
+      "Tux 7 0 unknown unknown 7 unknown unknown",
+    ])
       await tab.getByRole("row", { name, exact: true }).waitFor();
   }
   await tab.getByRole("link", { name: "Promises", exact: true }).click();

@@ -40,6 +40,11 @@ test("the console survives a restart of the market", { skip }, async (t) => {
   await Promise.all([first, second].map(untilLive));
   await second.getByRole("navigation").getByRole("link", { name: "Timeline" }).click();
   await market.stop();
+  await t.test("a tab whose console has stopped with the market says how to get Replay", async () => {
+    await first.getByRole("navigation").getByRole("link", { name: "Replay" }).click();
+    await first.getByText(/^This console has stopped too\. For Replay, run .*console/).waitFor();
+    await first.getByText("The console does not answer.").waitFor();
+  });
   await market.up({ standalone: true, words: ["--console", old.port] });
   const current = await addressOtherThan(old.href);
 

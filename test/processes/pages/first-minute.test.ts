@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { call, dataOf } from "../../../lab/harness/http.ts";
 import type { Market, MarketOptions } from "../../../lab/harness/market.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
@@ -12,8 +13,16 @@ import {
   launchChromium,
   skipWithoutChromium as skip,
 } from "../browser.test-support.ts";
-import { leaseTimeoutMs, registerCleanup, runSuccessfully, startMarket } from "../market.test-support.ts";
+import {
+  isFullDepth,
+  leaseTimeoutMs,
+  registerCleanup,
+  runSuccessfully,
+  startMarket,
+} from "../market.test-support.ts";
 import { unpackReleasedData } from "../released.test-support.ts";
+import { runLesson } from "./console-lessons.test-support.ts";
+import { skipDeadline } from "./drawn-presses.test-support.ts";
 
 const printedAddress = (market: Market): Promise<string> =>
   eventually("the console's address", () => /^console +(\S+)$/m.exec(market.supervisorOutput)?.[1]);
@@ -126,6 +135,53 @@ test("a newcomer looks up, buys, kills the leader and finds the order, by keyboa
     await page.getByRole("row", { name: /^FishCo .* 4 1 3$/ }).waitFor();
   });
 
+  const open = (name: string): Promise<void> => page.getByRole("link", { name, exact: true }).click();
+  const click = (name: string): Promise<void> => page.getByRole("button", { name, exact: true }).click();
+
+  await t.test(
+    "an order that is tried again after `pause followers` and a reload is placed once",
+    async () => {
+      await page.clock.install();
+      await page.goto(address);
+      await see("Order #4");
+      await market.ask({ verb: "pause", name: "followers" });
+      await Promise.all([page.waitForRequest(/market\/orders$/), click("Buy one")]);
+      await skipDeadline(page);
+      await page.getByText("Try again: it will not be done twice.").waitFor();
+      await market.ask({ verb: "resume", name: "all" });
+      await page.reload();
+      await click("Buy one");
+      await see("Order #5");
+      assert.equal(dataOf(await call(`${market.url}/stocks/BoarCo`)).volume, 2);
+      await click("Trace your order");
+      await page.locator(".reason", { hasText: /order-\d was paused.* order-\d was paused/ }).waitFor();
+    },
+  );
+
+  await t.test("Replay follows the present, and a trace names a fault that began earlier", async () => {
+    await open("Break it");
+    await click("Slow");
+    await open("Replay");
+    await page.getByRole("row", { name: /^catalog-1 ready/ }).waitFor();
+    await market.ask({ verb: "pause", name: "catalog-1" });
+    await page.getByRole("row", { name: /^catalog-1 paused/ }).waitFor();
+    await market.ask({ verb: "resume", name: "catalog-1" });
+    await page.getByRole("row", { name: /^catalog-1 ready/ }).waitFor();
+    await open("Try to lose an order");
+    await click("Buy one");
+    await see("Order #6");
+    await click("Trace your order");
+    await page.locator(".reason", { hasText: /the links of order-\d were delayed by 100 ms/ }).waitFor();
+    await market.ask({ verb: "heal" });
+  });
+
+  await t.test("lesson 1 runs three times in a row, and judges each run by its own order", async () => {
+    page.on("dialog", (dialog) => void dialog.accept());
+    await open("Lessons");
+    await runLesson(page, 1, [2, 2, 2]);
+    await open("Items");
+  });
+
   await t.test(
     "`access shop` takes the rights from an open page, and `access open` does not return them",
     async () => {
@@ -219,3 +275,31 @@ for (const [what, options] of Object.entries(noSamples)) {
     assert.doesNotMatch(market.supervisorOutput, /Open this in a browser/);
   });
 }
+
+if (isFullDepth)
+  test("every lesson runs three times in a row with each prediction", { skip }, async (t) => {
+    const market = await startMarket(t, { words: ["--frontends", "2"] });
+    const browser = await launchChromium();
+    registerCleanup(t, () => browser.close());
+    const page = await browser.newPage({ reducedMotion: "reduce" });
+    page.on("dialog", (dialog) => void dialog.accept());
+    await page.goto((await printedAddress(market)).replace("#", "lessons#"));
+    for (let number = 1; number <= 8; number++)
+      await t.test(`lesson ${number}`, () => runLesson(page, number, [0, 0, 0, 1, 1, 1, 2, 2, 2]));
+  });
+
+if (isFullDepth)
+  test("an order's timing outlasts a tab that was closed for more than a minute", { skip }, async (t) => {
+    const address = await printedAddress(await startMarket(t, { standalone: true }));
+    const browser = await launchChromium();
+    registerCleanup(t, () => browser.close());
+    const page = await browser.newPage();
+    await page.goto(address);
+    await page.getByRole("button", { name: "Buy one" }).click();
+    await page.getByText("Order #0", { exact: true }).waitFor();
+    await page.goto("about:blank");
+    // An idle console exits after at most 75 seconds.
+    await sleep(80_000);
+    await page.goto(address.replace("#", "orders/0#"));
+    await page.getByText("The answer arrived, after").waitFor();
+  });

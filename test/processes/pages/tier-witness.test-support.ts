@@ -2,11 +2,53 @@
  * A client of a published system that remembers its answers, and reads the tiers' files. From these alone it works out what
  * the console must state. It imports nothing of the console or of the tiers.
  */
+import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 export const toys: readonly string[] = ["Tux", "Fox", "Whale"];
 export const initialQuantity = 100;
+/** The manual says that the console shows this many numbers of each log. */
+const shownOrders = 20;
+
+type Log = ReadonlyMap<number, string>;
+
+/** What the console states, but a client can only refute. */
+export interface Claims {
+  /** No client can see the cache without changing it, so the caller tests these items by a look-up afterwards. */
+  readonly cached: readonly string[];
+  /** Which servers remember a request's executions is not in their files. The caller tests that the faults are found. */
+  readonly findings: readonly string[];
+  readonly sums: readonly (number | undefined)[];
+}
+
+const lastNumber = (log: Log): number => Math.max(-1, ...log.keys());
+const isShown = (log: Log, number: number): boolean => number > lastNumber(log) - shownOrders;
+const unitsOf = (orders: Iterable<string>, toy: string): number =>
+  [...orders].reduce((sum, order) => sum + (order.endsWith(toy) ? Number.parseInt(order, 10) : 0), 0);
+
+function compareLogs(logs: readonly (readonly [string, Log])[]): readonly string[] {
+  const findings: string[] = [];
+  for (const number of new Set(
+    logs.flatMap(([, log]) => [...log.keys()].filter((each) => isShown(log, each))),
+  )) {
+    const showing = logs.filter(([, log]) => isShown(log, number));
+    for (const [name, log] of showing) if (!log.has(number)) findings.push(`missing ${name} ${number}`);
+    if (new Set(showing.flatMap(([, log]) => log.get(number) ?? [])).size > 1)
+      findings.push(`differing ${number}`);
+  }
+  const skipped = (log: Log): number => (log.size === 0 ? Number.NaN : lastNumber(log) - log.size);
+  const differs = (a: Log, b: Log): boolean =>
+    skipped(a) > skipped(b) ||
+    (a.size === b.size && [...a].some(([number, order]) => b.get(number) !== order));
+  const older = logs.filter(([, a]) => findings.length === 0 && logs.some(([, b]) => differs(a, b)));
+  const behind = logs.filter(([, a]) => logs.some(([, b]) => !isShown(b, lastNumber(a) + 1)));
+  return [
+    ...findings,
+    ...older.map(([name]) => `older-orders ${name}`),
+    ...behind.map(([name, log]) => `behind ${name} ${lastNumber(log)}`),
+  ];
+}
 
 interface Answer {
   readonly line: string;
@@ -46,6 +88,10 @@ export class TierWitness {
   /** Each item's last look-up, the least recently used first. Asterix's cache counts only a miss as a use. */
   readonly uses = new Map<string, { readonly quantity: number | undefined; readonly sentAt: number }>();
   #confirmed: (readonly [number, string])[] = [];
+  /** Unlike `#confirmed`, these outlast a front-end. */
+  readonly #bought: string[] = [];
+  readonly #refused: string[] = [];
+  readonly #refills = new Map<string, number>();
   readonly #system: string;
   readonly #market: { readonly url: string; readonly data: string };
 
@@ -60,8 +106,7 @@ export class TierWitness {
     this.uses.clear();
   }
 
-  async send(path: string, body?: object): Promise<Answer> {
-    const method = body ? "POST" : "GET";
+  async send(path: string, body?: object, method = body ? "POST" : "GET"): Promise<Answer> {
     const reply = await fetch(`${this.#market.url}/api/${path}`, {
       method,
       ...(body && { body: JSON.stringify(body) }),
@@ -88,16 +133,27 @@ export class TierWitness {
 
   async order(name: string, quantity = 1): Promise<Answer> {
     const answer = await this.send("orders", { name, quantity });
-    if (answer.data.order_number !== undefined)
-      this.#confirmed.push([answer.data.order_number, `${quantity} ${name}`]);
+    const order = `${quantity} ${name}`;
+    if (answer.status === 409) this.#refused.push(order);
+    if (answer.data.order_number === undefined) return answer;
+    this.#confirmed = [...this.#confirmed, [answer.data.order_number, order] as const].slice(-shownOrders);
+    this.#bought.push(order);
     return answer;
   }
 
-  /**
-   * What the console must state while the processes `ready` run. No client can see the cache without changing it, so the
-   * console says which items are `cached`, and the caller tests that by a look-up afterwards.
-   */
-  expect(ready: readonly string[], leader: string | null, cached: readonly string[]): object {
+  /** Sets the stock by a change that is no trade. All catalogs must be reachable. */
+  async refill(toy: string, quantity: number): Promise<void> {
+    const delta = quantity - readQuantity(join(this.#market.data, "catalog-1"), this.#system, toy);
+    const sentAt = Date.now();
+    assert.equal((await this.send(`toys/${toy}`, { delta }, "PATCH")).status, 200);
+    this.#refills.set(toy, (this.#refills.get(toy) ?? 0) + delta);
+    // Asterix's front-end looks the changed item up.
+    this.uses.delete(toy);
+    if (this.#system === "asterix") this.uses.set(toy, { quantity, sentAt });
+  }
+
+  /** What the console must state while the processes `ready` run. */
+  expect(ready: readonly string[], leader: string | null, claims: Claims): object {
     const folders = (role: string): (readonly [string, string])[] =>
       ready.filter((name) => name.startsWith(role)).map((name) => [name, join(this.#market.data, name)]);
     const logs = new Map(folders("order").map(([name, folder]) => [name, readOrders(folder)]));
@@ -107,7 +163,7 @@ export class TierWitness {
     const quantities = (toy: string): unknown[] => stock.map(([, all]) => all[toys.indexOf(toy)]);
     const isServed = ready.includes("frontend-1");
     const answers = isServed ? this.answers : [];
-    const cache = [...this.uses].filter(([toy]) => isServed && cached.includes(toy));
+    const cache = [...this.uses].filter(([toy]) => isServed && claims.cached.includes(toy));
     const findings: string[] = [];
     for (const [of, start] of [
       ["order", "POST"],
@@ -118,25 +174,53 @@ export class TierWitness {
     for (const [toy, { quantity }] of cache)
       if (stock.length > 0 && !quantities(toy).includes(quantity)) findings.push(`stale ${toy}`);
     for (const toy of toys) if (new Set(quantities(toy)).size > 1) findings.push(`unequal-stock ${toy}`);
-    const replicated = this.#system === "pygmy" ? [] : [...logs];
-    for (const number of new Set(replicated.flatMap(([, log]) => [...log.keys()]))) {
-      for (const [name, log] of replicated) if (!log.has(number)) findings.push(`missing ${name} ${number}`);
-      if (new Set(replicated.flatMap(([, log]) => log.get(number) ?? [])).size > 1)
-        findings.push(`differing ${number}`);
+    if (this.#system !== "pygmy") findings.push(...compareLogs([...logs]));
+    const leaderLog = logs.get(leader ?? "");
+    for (const [number, order] of isServed ? this.#confirmed : [])
+      if (leaderLog && isShown(leaderLog, number) && leaderLog.get(number) !== order)
+        findings.push(`lost ${number} ${order}`);
+    const books =
+      this.#system === "pygmy" ? (logs.size === 2 ? [...logs.values()] : []) : leaderLog ? [leaderLog] : [];
+    const supplied = (toy: string): number => initialQuantity + (this.#refills.get(toy) ?? 0);
+    const sum = (toy: string): number =>
+      supplied(toy) -
+      unitsOf(
+        books.flatMap((log) => [...log.values()]),
+        toy,
+      );
+    for (const [server, held] of stock)
+      for (const [i, toy] of toys.entries()) {
+        const lacking = sum(toy) - Number(held[i]);
+        if (Number(held[i]) < 0) findings.push(`oversold ${server} ${toy}`);
+        if (books.length > 0 && lacking !== 0) findings.push(`wrong-sum ${server} ${toy} ${lacking}`);
+      }
+    // Only Asterix resends an order, and its catalog has then given out units that no client was told of.
+    for (const claim of this.#system === "asterix" ? claims.findings : []) {
+      const [, kind, units, toy = ""] = /^(twice|refused) (\d+) (\w+)$/.exec(claim) ?? [];
+      if (kind === undefined || (kind === "refused" && !this.#refused.includes(`${units} ${toy}`))) continue;
+      const taken = supplied(toy) - readQuantity(join(this.#market.data, "catalog-1"), "asterix", toy);
+      if (taken - unitsOf(this.#bought, toy) >= Number(units)) findings.push(claim);
     }
-    for (const [number, order] of isServed && leader !== null ? this.#confirmed : [])
-      if (logs.get(leader ?? "")?.get(number) !== order) findings.push(`lost ${number} ${order}`);
     const failed = answers.filter(({ status }) => status >= 500).length;
     const has = (pattern: RegExp): boolean => findings.some((finding) => pattern.test(finding));
     const broken = {
       Answered: failed > 0,
       "Fresh cache": has(/^stale/),
+      "Never oversold": has(/^oversold/),
+      "Stock adds up": has(/^wrong-sum/),
+      "At most once": has(/^(twice|refused)/),
       "Same stock": has(/^unequal/),
-      "Same orders": has(/^(missing|differing)/),
+      "Same orders": has(/^(missing|differing|behind|older)/),
       "Orders are kept": has(/^lost/),
     };
     return {
-      logs: Object.fromEntries([...logs].map(([name, log]) => [name, Object.fromEntries(log)])),
+      logs: Object.fromEntries(
+        [...logs].map(([name, log]) => [
+          name,
+          Object.fromEntries([...log].filter(([number]) => isShown(log, number))),
+        ]),
+      ),
+      sums: toys.map((toy, i) => (claims.sums[i] === undefined ? undefined : sum(toy))),
       stock: Object.fromEntries(stock),
       cache: cache.map(([toy, { quantity }]) => `${toy} ${quantity}`),
       counts: isServed ? [answers.length, failed] : undefined,

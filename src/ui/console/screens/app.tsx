@@ -4,6 +4,7 @@ import type { FunctionComponent, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { accessStatus } from "../../../health/access-status.ts";
 import { judgeCluster } from "../../model/judge-cluster.ts";
+import { tierProblems } from "../../model/tier-verdicts.ts";
 import type { ViewState } from "../../model/view-state.ts";
 import type { Api, MarketApi, OfficeNavigation, Scope } from "../../office/office.ts";
 import { WhenLoaded } from "../../office/pieces.tsx";
@@ -60,13 +61,18 @@ export interface AppProps {
 function healthSummary(
   { cluster, ended }: ViewState,
   connection: AppProps["connection"],
-): readonly [string, string] {
+): readonly [tone: string, text: string, explainedAt?: string] {
   if (ended) return ["bad", "The market has stopped"];
   if (connection === "lost") return ["bad", "Connecting …"];
   if (cluster === undefined) return ["odd", "Connecting …"];
   const { outage, problems } = judgeCluster(cluster);
   if (problems.length === 0) return ["good", "All is well"];
-  return outage !== undefined ? ["bad", outage] : ["odd", `${plural(problems.length, "thing")} to look at`];
+  if (outage === undefined) return ["odd", `${plural(problems.length, "thing")} to look at`, "/processes"];
+  return [
+    "bad",
+    outage,
+    tierProblems(cluster).some(({ title }) => title === outage) ? "/tiers" : "/processes",
+  ];
 }
 
 /** Builds a link to a console path, keeping the access token in the URL fragment. */
@@ -156,7 +162,7 @@ export function App(props: AppProps): JSX.Element {
     [...clusterScreens, ...learning].filter(isOffered).find((each) => each.path === `/${first}`) ??
     clusterScreens.find(isOffered);
   const current = place === undefined ? screen : officeScreenAt(place, consoleScopes(state)).screen;
-  const [tone, summary] = healthSummary(state, connection);
+  const [tone, summary, explainedAt] = healthSummary(state, connection);
   const kinds = state.cluster === undefined ? [] : accessStatus(state.cluster).kinds;
   const area = (
     title: string,
@@ -181,13 +187,20 @@ export function App(props: AppProps): JSX.Element {
   const status = (
     <>
       {kinds.length > 0 && <span class="market extra">access: {kinds.join(" or ")}</span>}
+      {isCourse && <span class="market extra">published protocol: unsafe</span>}
       <span class={`summary ${tone}`} role="status">
-        {summary}
+        {explainedAt === undefined ? summary : <a href={hrefWithToken(explainedAt)}>{summary}</a>}
       </span>
     </>
   );
   return (
     <PageLayout market={state.cluster?.market ?? ""} areas={areas} status={status}>
+      {state.ended && connection === "lost" && (
+        <p class="hint">
+          This console has stopped too. For Replay, run{" "}
+          <code>{state.command.replace("SUBCOMMAND", "console")}</code>, and open the address that it prints.
+        </p>
+      )}
       {place === undefined ? (
         screen && (
           <>

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { quorumStatusOf } from "../../../health/majority.ts";
 import { type ObservedCluster, unknownProcesses } from "../../../health/observed-cluster.ts";
-import type { Problem } from "../../../health/problems.ts";
+import { type Problem, unsafeProtocolProblem } from "../../../health/problems.ts";
 import type { ProcessRow } from "../../../protocol/process.ts";
 import { judgeCluster } from "../../model/judge-cluster.ts";
 import { formatDuration, formatInteger, formatMemory, formatRate } from "../../shared/format.ts";
@@ -42,6 +42,8 @@ function ProblemRow({
 }
 
 function healthyClusterText(cluster: ObservedCluster): string {
+  if (cluster.engine === "course")
+    return `All servers run, and Tiers has found no fault. ${unsafeProtocolProblem.title}.`;
   const { spare } = quorumStatusOf(cluster);
   const failures =
     spare === 0

@@ -49,8 +49,7 @@ function Lesson({ state, actions, lesson, number, progress, reload }: LessonProp
   const [ran, setRan] = useState<LessonProgress>();
   const run = async (): Promise<void> => {
     actions.confirmSimulation();
-    const all = (await actions.ask("lab/lesson", { number })) as readonly LessonProgress[];
-    setRan(all[number - 1]);
+    setRan((await actions.ask("lab/lesson", { number })) as LessonProgress);
     reload();
   };
   const again = (): void => {
@@ -61,7 +60,7 @@ function Lesson({ state, actions, lesson, number, progress, reload }: LessonProp
   return (
     <Section
       title={`${number}. ${lesson.title}`}
-      aside={progress?.isDone && <span class="verdict good">seen</span>}
+      aside={(ran ?? progress)?.isDone && <span class="verdict good">seen</span>}
     >
       <p>{lesson.promise}</p>
       <p class="attack">{lesson.attack}</p>
@@ -83,7 +82,7 @@ function Lesson({ state, actions, lesson, number, progress, reload }: LessonProp
         </div>
       ) : (
         <div role="status">
-          <p class="reason">{isRight ? "You were right." : "It turned out differently."}</p>
+          {ran.isDone && <p class="reason">{isRight ? "You were right." : "It turned out differently."}</p>}
           <p>{lesson.reason}</p>
           <ul class="seen">
             {ran.seen.map((step) => (

@@ -1,7 +1,9 @@
 /** Replays a market's history, with the same cluster diagram as the live view. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { ObservedCluster } from "../../../health/observed-cluster.ts";
 import { chartMarks } from "../../model/chart.ts";
+import { judgeCluster } from "../../model/judge-cluster.ts";
 import {
   clusterAfterEvents,
   failureEventIndexes,
@@ -26,6 +28,9 @@ import { eventRows } from "./timeline-screen.tsx";
 const shownEventsMax = 60;
 
 const formatDate = (at: number): string => new Date(at).toLocaleDateString("en", { dateStyle: "medium" });
+
+const stateSummary = (cluster: ObservedCluster): string =>
+  JSON.stringify([cluster.leader, judgeCluster(cluster).problems.map(({ title }) => title)]);
 
 /** Charts the order rate over the whole recording, and marks the selected time. */
 function OrderRateChart(props: {
@@ -57,11 +62,23 @@ function OrderRateChart(props: {
   );
 }
 
-export function Replay(props: ScreenProps & { readonly recording: Recording }): JSX.Element {
-  const { state, actions, recording } = props;
+/** While the present is shown, `reload` is called whenever the market's state changes. */
+export function Replay(
+  props: ScreenProps & { readonly recording: Recording; readonly reload?: () => void },
+): JSX.Element {
+  const { state, actions, recording, reload } = props;
   const { events } = recording;
   const [chosen, setCount] = useState<number>();
   const count = chosen ?? events.length;
+  const isPresent = count >= events.length;
+  const liveState = state.ended ? "ended" : state.cluster && stateSummary(state.cluster);
+  const shownState = useRef(liveState);
+  useEffect(() => {
+    if (!isPresent || shownState.current === liveState) return;
+    shownState.current = liveState;
+    setCount(undefined);
+    reload?.();
+  }, [liveState, isPresent]);
   const current = events[count - 1];
   if (current === undefined) return <EmptyState>The logs have no events.</EmptyState>;
   const failures = failureEventIndexes(events).map((place) => place + 1);
@@ -153,7 +170,7 @@ export function ReplayScreen(props: ScreenProps): JSX.Element {
           .
         </span>
       </div>
-      <Replay {...props} recording={data} />
+      <Replay {...props} recording={data} reload={reload} />
     </div>
   );
 }

@@ -69,8 +69,9 @@ function BuyerWindow({ state, actions, buyer, item, results, buy, tell }: BuyerW
     tell({ isGood: true, text: "paid", order: number });
   };
   const letGo = async (): Promise<void> => {
-    await actions.market("DELETE", `holds/${hold?.id}`);
+    const reply = await actions.market("DELETE", `holds/${hold?.id}`);
     setHold(undefined);
+    if (reply.status !== 200) return tell({ isGood: false, text: replyErrorMessage(reply.body) });
     tell({ isGood: true, text: "gave the unit back" });
   };
   return (
@@ -156,8 +157,11 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
     actions.confirmSimulation();
     const { id, name } = item;
     for (let tries = 0; ; tries++) {
+      const earlier = actions
+        .unanswered<{ delta: number }>("PATCH", `${resource}/${id}`)
+        .find(({ delta }) => delta !== removed?.quantity);
       const current = (await loadItems(actions, resource)).find((each) => each.id === id) ?? item;
-      const quantity = current.quantity - 1;
+      const quantity = earlier ? -earlier.delta : current.quantity - 1;
       if (quantity === 0) return reload();
       const reply = await actions.market("PATCH", `${resource}/${id}`, { delta: -quantity });
       // A 409 means that somebody bought units since the stock was read.
@@ -200,7 +204,11 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
             disabled={!rights.control}
             run={async () => {
               actions.confirmSimulation();
-              await Promise.all(buyers.map(buy));
+              const open = actions.unanswered<{ name: string; customer?: Buyer }>("POST", "orders");
+              const waiting = buyers.filter((buyer) =>
+                open.some(({ name, customer }) => name === item.name && customer === buyer),
+              );
+              await Promise.all((waiting.length > 0 ? waiting : buyers).map(buy));
             }}
           />
         </div>

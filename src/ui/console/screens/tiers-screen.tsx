@@ -1,24 +1,24 @@
 /** What the tiers of a published system hold, side by side, and what their clients were told. */
 import type { JSX } from "preact";
-import type { ObservedCluster } from "../../../health/observed-cluster.ts";
+import { type ObservedCluster, seenContents, serverNames } from "../../../health/observed-cluster.ts";
 import type { ClientAnswer } from "../../../protocol/tier-contents.ts";
-import {
-  type Finding,
-  lastingFindings,
-  orderIn,
-  orderNumbers,
-  seenContents,
-  seenStock,
-  serverNames,
-} from "../../model/tier-findings.ts";
-import { orderText } from "../../model/tier-verdicts.ts";
+import { stockSum } from "../../model/stock-sums.ts";
+import { orderIn, orderNumbers, seenStock } from "../../model/tier-findings.ts";
+import { type Mark, tierMarks } from "../../model/tier-marks.ts";
+import { orderText, tierProblems } from "../../model/tier-verdicts.ts";
 import { formatTimeOfDay, plural } from "../../shared/format.ts";
 import { EmptyState, type ScreenProps, Section, Table } from "../../shared/parts.tsx";
 
 interface PictureProps {
   readonly cluster: ObservedCluster;
-  readonly findings: readonly Finding[];
+  /** The marks of this picture's table. */
+  readonly marks: readonly Mark[];
 }
+
+const wordsAt = (marks: readonly Mark[], row: Mark["row"], column?: Mark["column"]): string =>
+  [
+    ...new Set(marks.filter((mark) => mark.row === row && mark.column === column).map(({ word }) => word)),
+  ].join(", ");
 
 /** A cell's text, and the word that marks it as wrong. A cell without a text is unknown. */
 type Cell = readonly [text: string | number | undefined, mark?: string | false | undefined];
@@ -50,7 +50,7 @@ function Picture(props: {
   );
 }
 
-function CachePicture({ cluster, findings }: PictureProps): JSX.Element {
+function CachePicture({ cluster, marks }: PictureProps): JSX.Element {
   const [cache] = seenContents(cluster.processes, "cache").values();
   const [stock, catalogs] = [seenStock(cluster.processes), serverNames(cluster, "catalog")];
   const rows = (cache?.first ?? []).flatMap(({ topic, items }, place): readonly (readonly Cell[])[] => {
@@ -61,10 +61,7 @@ function CachePicture({ cluster, findings }: PictureProps): JSX.Element {
     return items.map(({ name, quantity }) => [
       [place + 1],
       [topic === undefined ? name : `${name} (in the topic ${topic})`],
-      [
-        quantity,
-        findings.some((f) => f.kind === "stale" && f.name === name && f.cached === quantity) && "stale",
-      ],
+      [quantity, wordsAt(marks, name, quantity)],
       ...catalogs.map((server): Cell => [stock.get(name)?.get(server)]),
     ]);
   });
@@ -77,31 +74,23 @@ function CachePicture({ cluster, findings }: PictureProps): JSX.Element {
   return <Picture title="Cache" note={note} columns={["#", "Item", "Cached", ...catalogs]} rows={rows} />;
 }
 
-function OrderLogsPicture({ cluster, findings }: PictureProps): JSX.Element {
+function OrderLogsPicture({ cluster, marks }: PictureProps): JSX.Element {
   const [logs, servers] = [seenContents(cluster.processes, "log"), serverNames(cluster, "order")];
   const cell = (server: string, number: number): Cell => {
     const order = orderIn(logs.get(server), number);
-    if (order === undefined) return [undefined];
-    return order === null
-      ? [
-          "–",
-          findings.some((f) => f.kind === "missing" && f.server === server && f.number === number) &&
-            "missing",
-        ]
-      : [orderText(order), findings.some((f) => f.kind === "differing" && f.number === number) && "differs"];
+    return [order === null ? "–" : order && orderText(order), wordsAt(marks, number, server)];
   };
+  const marked = marks.flatMap(({ row }) => (typeof row === "number" ? row : []));
+  const numbers = [...new Set([...orderNumbers(logs.values()), ...marked])].sort((a, b) => b - a);
   // Pygmy's orders have no numbers, so each server's log is a list of its own.
-  const lists = servers.map((server) => logs.get(server)?.latest.map(orderText));
+  const lists = servers.map((server) => logs.get(server)?.latest.map(({ number }) => cell(server, number)));
   const rows = cluster.isLeaderless
     ? Array.from({ length: Math.max(...lists.map((list) => list?.length ?? 0)) }, (_, i) => [
         [""] as const,
-        ...lists.map((list): Cell => [list && (list[i] ?? "")]),
+        ...lists.map((list): Cell => list?.[i] ?? [list && ""]),
       ])
-    : orderNumbers(logs.values()).map((number) => [
-        [number] as const,
-        ...servers.map((server) => cell(server, number)),
-      ]);
-  const sizes = servers.map((server): Cell => [logs.get(server)?.size]);
+    : numbers.map((number) => [[number] as const, ...servers.map((server) => cell(server, number))]);
+  const sizes = servers.map((server): Cell => [logs.get(server)?.size, wordsAt(marks, "in all", server)]);
   const columns = [
     cluster.isLeaderless ? "Orders" : "Number",
     ...servers.map((name) => (name === cluster.leader ? `${name} (leader)` : name)),
@@ -116,20 +105,27 @@ function OrderLogsPicture({ cluster, findings }: PictureProps): JSX.Element {
   );
 }
 
-function StockPicture({ cluster, findings }: PictureProps): JSX.Element {
+function StockPicture({ cluster, marks }: PictureProps): JSX.Element {
   const catalogs = serverNames(cluster, "catalog");
-  const rows = [...seenStock(cluster.processes)].map(([name, quantities]): readonly Cell[] => [
-    [name, findings.some((f) => f.kind === "unequal-stock" && f.name === name) && "differs"],
-    ...catalogs.map(
-      (server): Cell => [quantities.get(server), (quantities.get(server) ?? 0) < 0 && "oversold"],
-    ),
-  ]);
+  const signed = (units: number | undefined): Cell => [units && units > 0 ? `+${units}` : units];
+  const rows = [...seenStock(cluster.processes)].map(([name, quantities]): readonly Cell[] => {
+    const { first, refills, orders, expected } = stockSum(cluster, name);
+    const held = catalogs.map((server): Cell => [quantities.get(server), wordsAt(marks, name, server)]);
+    return [[name, wordsAt(marks, name)], [first], signed(refills), signed(orders), [expected], ...held];
+  });
   const [stock] = seenContents(cluster.processes, "stock").values();
   const note =
     stock === undefined
       ? "unknown"
       : `${stock.size > rows.length ? `${rows.length} of ` : ""}${plural(stock.size, "item")}`;
-  return <Picture title="Stock" note={note} columns={["Item", ...catalogs]} rows={rows} />;
+  return (
+    <Picture
+      title="Stock"
+      note={note}
+      columns={["Item", "First", "Refills", "Orders", "Sum", ...catalogs]}
+      rows={rows}
+    />
+  );
 }
 
 function answerText({ status, reason, item, order, cache }: ClientAnswer, hasNumbers: boolean): string {
@@ -145,9 +141,13 @@ function answerText({ status, reason, item, order, cache }: ClientAnswer, hasNum
   return parts.filter(Boolean).join(", ");
 }
 
-function AnswersPicture({ cluster }: PictureProps): JSX.Element {
+function AnswersPicture({ cluster, marks }: PictureProps): JSX.Element {
   const [clients] = seenContents(cluster.processes, "clients").values();
-  const rows = (clients?.latest.toReversed() ?? []).map((answer): readonly Cell[] => [
+  const latest = clients?.latest.toReversed() ?? [];
+  const olderFailures = Object.entries(clients?.failing ?? {})
+    .flatMap(([kind, run]) => (wordsAt(marks, kind) ? run.last : []))
+    .filter(({ at, line }) => !latest.some((answer) => answer.at === at && answer.line === line));
+  const rows = [...latest, ...olderFailures].map((answer): readonly Cell[] => [
     [formatTimeOfDay(answer.at, false)],
     [answer.line],
     [answerText(answer, !cluster.isLeaderless), answer.hasFailed && "failed"],
@@ -158,22 +158,32 @@ function AnswersPicture({ cluster }: PictureProps): JSX.Element {
 }
 
 export function TiersView({ cluster }: { readonly cluster: ObservedCluster }): JSX.Element {
-  const props = { cluster, findings: lastingFindings(cluster) };
+  const marks = tierMarks(cluster);
+  const props = (table: Mark["table"]): PictureProps => ({
+    cluster,
+    marks: marks.filter((mark) => mark.table === table),
+  });
   return (
     <div class="tiers">
-      <CachePicture {...props} />
-      <OrderLogsPicture {...props} />
-      <StockPicture {...props} />
-      <AnswersPicture {...props} />
+      <CachePicture {...props("cache")} />
+      <OrderLogsPicture {...props("logs")} />
+      <AnswersPicture {...props("clients")} />
+      <StockPicture {...props("stock")} />
     </div>
   );
 }
 
 export function TiersScreen({ state: { cluster, ended } }: ScreenProps): JSX.Element {
   if (ended) return <EmptyState>The market is not running. Replay shows what its tiers held.</EmptyState>;
-  return cluster === undefined ? (
-    <EmptyState>Waiting for the market …</EmptyState>
-  ) : (
-    <TiersView cluster={cluster} />
+  if (cluster === undefined) return <EmptyState>Waiting for the market …</EmptyState>;
+  return (
+    <div class="stack">
+      <TiersView cluster={cluster} />
+      {tierProblems(cluster).map(({ title, meaning }) => (
+        <p key={title}>
+          <b class="failure">{title}.</b> {meaning}
+        </p>
+      ))}
+    </div>
   );
 }

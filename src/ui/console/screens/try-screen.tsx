@@ -68,7 +68,7 @@ export function TryScreen(props: ScreenProps): JSX.Element {
 
 function TrySteps({ state, actions, cluster }: ScreenProps & { cluster: ClusterStatus }): JSX.Element {
   const { resource } = state;
-  const ask = async <Data,>(method: string, path: string, body?: object): Promise<Answer<Data>> => {
+  const ask = async <Data,>(method: "GET" | "POST", path: string, body?: object): Promise<Answer<Data>> => {
     const reply = await actions.market(method, path, body);
     return { ...reply, data: unwrapReply<Data>(reply) };
   };

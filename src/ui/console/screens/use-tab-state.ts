@@ -10,28 +10,33 @@ export function clearTabState(): void {
   }
 }
 
-/**
- * Like `useState`, for values that JSON can hold. A value belongs to the console's token, which is new at each
- * start of the console. If the browser refuses storage, the value lasts as long as the screen.
- */
+/** A value belongs to the console's token, which is new at each start of the console. */
+const storageKey = (name: string): string => `bazaar ${name} ${location.hash}`;
+
+export function readTabState<Value>(name: string): Value | undefined {
+  try {
+    return JSON.parse(sessionStorage.getItem(storageKey(name)) ?? "null") ?? undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export function writeTabState(name: string, value: unknown): void {
+  try {
+    sessionStorage.setItem(storageKey(name), JSON.stringify(value ?? null));
+  } catch {
+    // The action that produced the value has succeeded, and must not be shown as failed.
+  }
+}
+
+/** Like `useState`, for values that JSON can hold. If the browser refuses storage, the value lasts as long as the screen. */
 export function useTabState<Value>(
   name: string,
 ): readonly [Value | undefined, (value: Value | undefined) => void] {
-  const key = `bazaar ${name} ${location.hash}`;
-  const [value, setValue] = useState((): Value | undefined => {
-    try {
-      return JSON.parse(sessionStorage.getItem(key) ?? "null") ?? undefined;
-    } catch {
-      return undefined;
-    }
-  });
+  const [value, setValue] = useState(() => readTabState<Value>(name));
   const store = (next: Value | undefined): void => {
     setValue(next);
-    try {
-      sessionStorage.setItem(key, JSON.stringify(next ?? null));
-    } catch {
-      // The action that produced the value has succeeded, and must not be shown as failed.
-    }
+    writeTabState(name, next);
   };
   return [value, store];
 }
