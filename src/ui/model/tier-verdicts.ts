@@ -2,8 +2,8 @@
 
 import { type ObservedCluster, seenContents, serverNames } from "../../health/observed-cluster.ts";
 import type { Problem } from "../../health/problems.ts";
+import { countWithNoun } from "../../protocol/process-events.ts";
 import type { SeenOrder } from "../../protocol/tier-contents.ts";
-import { plural } from "../shared/format.ts";
 import type { PromiseVerdict } from "./frames.ts";
 import { stockSum } from "./stock-sums.ts";
 import { type Finding, findDifferences, lastingFindings, orderIn, seenStock } from "./tier-findings.ts";
@@ -47,7 +47,7 @@ function describe(finding: Finding, { processes }: ObservedCluster): readonly [t
     }
     case "wrong-sum": {
       const { name, server, traded, ordered } = finding;
-      const fact = `${name}: ${server} has traded ${plural(traded, "unit")}, and the orders have ${ordered}.`;
+      const fact = `${name}: ${server} has traded ${countWithNoun(traded, "unit")}, and the orders have ${ordered}.`;
       return ["The stock does not match the orders", fact];
     }
     case "oversold":

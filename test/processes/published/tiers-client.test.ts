@@ -29,6 +29,7 @@ async function openRelay(
   t: TestContext,
   market: Market,
   before: (method: string, path: string) => Promise<void>,
+  rewrite = (body: string): string => body,
 ) {
   const statuses: number[] = [];
   const relay = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -37,7 +38,10 @@ async function openRelay(
     await before(method, url);
     const reply = await fetch(market.url + url, {
       method,
-      ...(body !== "" && { body, headers: { "content-type": `${request.headers["content-type"]}` } }),
+      ...(body !== "" && {
+        body: rewrite(body),
+        headers: { "content-type": `${request.headers["content-type"]}` },
+      }),
     });
     statuses.push(reply.status);
     response.writeHead(reply.status).end(await reply.text());
@@ -67,21 +71,8 @@ const isOrder = (method: string, path: string): boolean => method === "POST" || 
 
 /** Raises each of the client's orders above the stock. Asterix refuses that with the status 500. */
 async function assertRefusalIsCounted(t: TestContext, market: Market): Promise<void> {
-  const server = createServer(async (request, response) => {
-    const order = request.method === "POST" && {
-      ...JSON.parse(await text(request)),
-      type: "buy",
-      quantity: 1e9,
-    };
-    const reply = await fetch(
-      market.url + request.url,
-      order ? { method: "POST", body: JSON.stringify(order) } : {},
-    );
-    response.writeHead(reply.status).end(await reply.text());
-  }).listen(0, "127.0.0.1");
-  t.after(() => server.close());
-  await once(server, "listening");
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const raise = (body: string): string => JSON.stringify({ ...JSON.parse(body), type: "buy", quantity: 1e9 });
+  const { url } = await openRelay(t, market, async () => undefined, raise);
   const { code, output } = await runClient(t, "asterix", "--url", url, "--p", "1", "--rounds", "2");
   assert.match(output, / -> 500 [\s\S]*Failed requests: 0\. .*unknown outcome: 0\. Refused orders: 2\./);
   assert.equal(code, 0);
