@@ -2,10 +2,12 @@
  * `npm run api-types`: generates the client library's types and parsers from the OpenAPI description. api-types.test.ts
  * fails if the generated files are outdated.
  */
+
 import { writeFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { describeApi } from "../src/api/openapi/openapi.ts";
 import { featureApis } from "../src/api/routes/index.ts";
+import { present } from "../src/lib/assert.ts";
 import { operationalRoutes } from "../src/processes/frontend/server/operations.ts";
 import { generateParsers, type Schema } from "./api-parsers.ts";
 
@@ -42,7 +44,7 @@ const usedSchemas = [
   ...["PaymentChange", "NewMovement", "MovementDetails", "SettlementByHand", "PayoutOutcome"],
   ...["Product", "ProductChange", "Location", "NewLocation", "Transfer", "NewTransfer", "HoldRelease"],
   ...["Sale", "NewSale", "Place", "WaitingListEntry", "NewWaitingListEntry", "SalesReport"],
-  ...["PackingOrder", "ImportedParcels", "Purchase", "RefundCorrection", "CashBookRow"],
+  ...["Change", "PackingOrder", "ImportedParcels", "Purchase", "RefundCorrection", "CashBookRow"],
   ...["WaitingListRemoval", "RemovedEntries", "OfferState", "SaleChange", "SaleWarning", "Admission"],
   ...[
     "NewFulfillment",
@@ -55,6 +57,32 @@ const usedSchemas = [
   ],
 ];
 
+/** The routes whose query parameters the client's types use, by the name of their generated schema. */
+const usedQueries = {
+  ItemsQuery: "/stocks",
+  OrdersQuery: "/orders",
+  HoldsQuery: "/holds",
+  ChangesQuery: "/changes",
+  PurchasesQuery: "/purchases",
+  WaitingListQuery: "/waiting-list",
+  SalesReportQuery: "/reports/sales",
+};
+
+interface Parameter {
+  readonly name: string;
+  readonly in: string;
+  readonly description?: string;
+  readonly schema: object;
+}
+
+function querySchema(path: string): object {
+  const paths = apiDescription.paths as Record<string, { get: { parameters: readonly Parameter[] } }>;
+  const properties = present(paths[path], `the route ${path}`)
+    .get.parameters.filter((parameter) => parameter.in === "query")
+    .map(({ name, description, schema }) => [name, { ...schema, default: undefined, description }]);
+  return { type: "object", properties: Object.fromEntries(properties) };
+}
+
 /** The client's types omit a `null` that means "absent", because code that reads such a field expects none. */
 const withoutIgnoredNulls = (schemas: object): object =>
   JSON.parse(JSON.stringify(schemas), (_, node) =>
@@ -66,7 +94,10 @@ export async function generateClientTypes(): Promise<string> {
   for (const name of names)
     for (const [, inner = ""] of JSON.stringify(allSchemas[name]).matchAll(/#\/components\/schemas\/(\w+)/g))
       names.add(inner);
-  const schemas = Object.fromEntries(Array.from(names, (name) => [name, allSchemas[name]]));
+  const schemas = Object.fromEntries([
+    ...Array.from(names, (name) => [name, allSchemas[name]]),
+    ...Object.entries(usedQueries).map(([name, path]) => [name, querySchema(path)]),
+  ]);
   const types = await generateTypes(
     { openapi: "3.1.0", info: apiDescription.info, components: { schemas: withoutIgnoredNulls(schemas) } },
     true,

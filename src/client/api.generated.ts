@@ -1340,6 +1340,8 @@ export interface components {
                 readonly revenueMinor: number;
             }[];
         };
+        /** @description `kind` tells which. Later versions may add more. */
+        readonly Change: components["schemas"]["ItemAdded"] | components["schemas"]["ItemChanged"] | components["schemas"]["ItemRestocked"] | components["schemas"]["OrderPlaced"] | components["schemas"]["OrderCancelled"] | components["schemas"]["UnitsWrittenOff"] | components["schemas"]["OrderFulfilled"] | components["schemas"]["FulfillmentCancelled"] | components["schemas"]["OrderRefunded"] | components["schemas"]["RefundReversed"] | components["schemas"]["TrackingChanged"] | components["schemas"]["OrderChanged"] | components["schemas"]["UnitsReturned"] | components["schemas"]["UnitsRebooked"] | components["schemas"]["PaymentChanged"] | components["schemas"]["MoneyMoved"] | components["schemas"]["PayoutRecorded"] | components["schemas"]["PurchaseSettled"] | components["schemas"]["HoldMade"] | components["schemas"]["HoldChanged"] | components["schemas"]["HoldExtended"] | components["schemas"]["HoldEnded"] | components["schemas"]["CustomerErased"] | components["schemas"]["ChangeCarried"] | components["schemas"]["KeyAdded"] | components["schemas"]["KeyChanged"] | components["schemas"]["AccessChanged"] | components["schemas"]["LocationAdded"] | components["schemas"]["UnitsTransferred"] | components["schemas"]["ProductChanged"] | components["schemas"]["SaleChanged"] | components["schemas"]["WaitingListJoined"] | components["schemas"]["WaitingListLeft"] | components["schemas"]["WaitingListChanged"] | components["schemas"]["OffersChanged"] | components["schemas"]["HoldOffered"] | components["schemas"]["HoldRetaken"] | components["schemas"]["RefundDue"] | components["schemas"]["PaymentRefused"];
         readonly PackingOrder: {
             readonly number: number;
             /** Format: date-time */
@@ -2118,6 +2120,693 @@ export interface components {
             /** @description In a question, the fields that still need a column. */
             readonly missing: readonly string[];
         };
+        readonly ItemAdded: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "item-added";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly item: components["schemas"]["Item"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly ItemChanged: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "item-changed";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly item: components["schemas"]["Item"];
+            /** @description Present if the change was a count of the stock. */
+            readonly counted?: boolean;
+            /** @description The item's price before the change. It is present only if the price changed while the market had rules version 13 or later. */
+            readonly formerPriceMinor?: number;
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly ItemRestocked: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "item-restocked";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly OrderPlaced: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "order-placed";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly order: components["schemas"]["Order"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly OrderCancelled: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "order-cancelled";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly order: components["schemas"]["Order"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly UnitsWrittenOff: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "units-written-off";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly OrderFulfilled: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "order-fulfilled";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly fulfillment: {
+                readonly number: number;
+                readonly id: number;
+                readonly lines: readonly {
+                    /** @description The line's index in the order, from 0. */
+                    readonly line: number;
+                    readonly quantity: number;
+                }[];
+                readonly location?: string;
+                /** @description The locations from which the parcel's units were taken. The field is absent if all units came from one location, or if each came from the location where the order had reserved it. */
+                readonly parts?: readonly components["schemas"]["PickedPart"][];
+                readonly tracking?: string;
+            };
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly FulfillmentCancelled: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "fulfillment-cancelled";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly fulfillment: {
+                readonly number: number;
+                readonly id: number;
+            };
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly OrderRefunded: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "order-refunded";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly refund: {
+                readonly number: number;
+                readonly refundMinor: number;
+                /** @description Your label for a refund that was paid outside the payment provider. All such refunds have this field, and no others do. It reads `(paid elsewhere)` if you gave no label, and `(erased)` if the customer was erased. */
+                readonly reference?: string;
+                /** @enum {string} */
+                readonly of?: "goods" | "shipping" | "fee";
+                readonly line?: number;
+                /** @description The `refundId` of the refund that this one replaces. */
+                readonly corrects?: number;
+                /** @description Present if Bazaar added this refund when you corrected an earlier one. The value is the correction's `refundId`. Suppose that you refund 5.00 of a mug's price of 12.50. The buyer later returns the mug, and gets the other 7.50. If you then correct the 5.00 to 1.00, the buyer is 4.00 short, so Bazaar adds a refund of 4.00. */
+                readonly freedBy?: number;
+                /** @description The refund's id, which you send to correct it. For a refund from before Bazaar 0.7, the change lacks the id, so read it from the order. */
+                readonly refundId?: number;
+                /** @description True if this refund was paid without the payment provider. */
+                readonly paidElsewhere?: boolean;
+                /** @description The `reference` that you sent with the refund, if the refund goes through the payment provider. */
+                readonly providerReference?: string;
+            };
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly RefundReversed: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "refund-reversed";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly reversal: {
+                readonly number: number;
+                readonly refundId: number;
+                readonly refundMinor: number;
+                /** @description The refund's amount, if it was paid outside the payment provider. `refundMinor` is then 0, so that your programs do not count this money as the provider's. */
+                readonly paidElsewhereMinor?: number;
+                /** @description If this refund was corrected: the id of the refund that replaced it. */
+                readonly correctedBy?: number;
+            };
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly TrackingChanged: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "tracking-changed";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly fulfillment: {
+                readonly number: number;
+                readonly id: number;
+                readonly tracking?: string;
+            };
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly OrderChanged: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "order-changed";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly changed: {
+                readonly number: number;
+                readonly metadata: {
+                    readonly [key: string]: string;
+                };
+            };
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly UnitsReturned: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "units-returned";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly returned: {
+                readonly number: number;
+                readonly lines: readonly {
+                    /** @description The line's index in the order, from 0. */
+                    readonly line: number;
+                    readonly quantity: number;
+                    /** @description Present if the returned units had been shipped. */
+                    readonly fulfilled?: boolean;
+                }[];
+                /** @description Whether the units returned to the stock. Otherwise they were written off. */
+                readonly restocked: boolean;
+                /** @description The location to which the units were returned. For units that were written off as missing, this is the location that the request named in `missingAt`. Absent if the request named no location. */
+                readonly location?: string;
+                /** @description What the return refunds. In the change feed, returns from before Bazaar 0.4 lack this field. Each of those refunded the price of its units. */
+                readonly refundMinor?: number;
+                /** @description If the return was part of an exchange: the number of the new order, towards which the refund was credited. Do not pay such a refund out to the buyer. */
+                readonly exchangedFor?: number;
+                /** @description The refund's id, which you send to correct it. For a refund from before Bazaar 0.7, the change lacks the id, so read it from the order. */
+                readonly refundId?: number;
+                /** @description The refund's amount, if it was paid outside the payment provider. `refundMinor` is then 0, so that your programs do not count this money as the provider's. */
+                readonly paidElsewhereMinor?: number;
+            };
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly UnitsRebooked: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "units-rebooked";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly PaymentChanged: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "payment-changed";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            /** @description How the order was paid. */
+            readonly payment: {
+                readonly number: number;
+                /**
+                 * @description How the order was paid. It is `unstated` if you have neither recorded a way of payment nor given the order a payment reference. An exchange's new order can be `unstated` although it has a reference, if that reference was copied from the old order.
+                 * @enum {string}
+                 */
+                readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
+                readonly reference?: string;
+                /** @description The total that was paid for the order, if this change stated it. */
+                readonly amountMinor?: number;
+            };
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly MoneyMoved: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "money-moved";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            /** @description Money that came in or, if negative, went out without the payment provider. */
+            readonly moved: {
+                readonly number: number;
+                readonly amountMinor: number;
+                /** @description True if this takes back money that was entered by mistake. */
+                readonly correction?: boolean;
+                /**
+                 * @description If present, no money moved. The amount had been booked under this method by mistake.
+                 * @enum {string}
+                 */
+                readonly formerMethod?: "cash" | "bank" | "chargeback" | "unspecified";
+            };
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly PayoutRecorded: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "payout-recorded";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            /** @description The order for which your payout program or staff recorded that the provider has made all refunds. Only the order's history has this kind of change. */
+            readonly settled: {
+                readonly number: number;
+            };
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly PurchaseSettled: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "purchase-settled";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            /** @description The order for which staff recorded that nobody owes anything any more. */
+            readonly settled: {
+                readonly number: number;
+            };
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly HoldMade: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "hold-made";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly hold: components["schemas"]["Hold"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly HoldChanged: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "hold-changed";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly hold: components["schemas"]["Hold"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly HoldExtended: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "hold-extended";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly hold: components["schemas"]["Hold"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly HoldEnded: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "hold-ended";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly hold: components["schemas"]["Hold"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly CustomerErased: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "customer-erased";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            /** @description In a `customer-erased` change: the numbers of the orders from which the customer was erased. */
+            readonly orders: readonly number[];
+            /** @description Erasing a customer also removes them from the feed's earlier changes about their holds. This field lists the positions of those changes. */
+            readonly changes: readonly number[];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly ChangeCarried: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "change-carried";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            /** @description When you restore a market to an earlier time, Bazaar keeps some later changes of orders, such as refunds and parcels. The feed shows each as a `change-carried`, with the kept change in this field. Do not pay such a refund or ship such a parcel again. */
+            readonly original: {
+                /** @description If a restore has carried this change over, this is the position that it had in the old market. */
+                readonly position: number;
+                readonly kind: string;
+                /** @description The order's number. */
+                readonly number: number;
+                readonly order?: components["schemas"]["Order"];
+                readonly returned?: {
+                    readonly number: number;
+                    readonly lines: readonly {
+                        /** @description The line's index in the order, from 0. */
+                        readonly line: number;
+                        readonly quantity: number;
+                        /** @description Present if the returned units had been shipped. */
+                        readonly fulfilled?: boolean;
+                    }[];
+                    /** @description Whether the units returned to the stock. Otherwise they were written off. */
+                    readonly restocked: boolean;
+                    /** @description The location to which the units were returned. For units that were written off as missing, this is the location that the request named in `missingAt`. Absent if the request named no location. */
+                    readonly location?: string;
+                    /** @description What the return refunds. In the change feed, returns from before Bazaar 0.4 lack this field. Each of those refunded the price of its units. */
+                    readonly refundMinor?: number;
+                    /** @description If the return was part of an exchange: the number of the new order, towards which the refund was credited. Do not pay such a refund out to the buyer. */
+                    readonly exchangedFor?: number;
+                    /** @description The refund's id, which you send to correct it. For a refund from before Bazaar 0.7, the change lacks the id, so read it from the order. */
+                    readonly refundId?: number;
+                    /** @description The refund's amount, if it was paid outside the payment provider. `refundMinor` is then 0, so that your programs do not count this money as the provider's. */
+                    readonly paidElsewhereMinor?: number;
+                };
+                readonly refund?: {
+                    readonly number: number;
+                    readonly refundMinor: number;
+                    /** @description Your label for a refund that was paid outside the payment provider. All such refunds have this field, and no others do. It reads `(paid elsewhere)` if you gave no label, and `(erased)` if the customer was erased. */
+                    readonly reference?: string;
+                    /** @enum {string} */
+                    readonly of?: "goods" | "shipping" | "fee";
+                    readonly line?: number;
+                    /** @description The `refundId` of the refund that this one replaces. */
+                    readonly corrects?: number;
+                    /** @description Present if Bazaar added this refund when you corrected an earlier one. The value is the correction's `refundId`. Suppose that you refund 5.00 of a mug's price of 12.50. The buyer later returns the mug, and gets the other 7.50. If you then correct the 5.00 to 1.00, the buyer is 4.00 short, so Bazaar adds a refund of 4.00. */
+                    readonly freedBy?: number;
+                    /** @description The refund's id, which you send to correct it. For a refund from before Bazaar 0.7, the change lacks the id, so read it from the order. */
+                    readonly refundId?: number;
+                    /** @description True if this refund was paid without the payment provider. */
+                    readonly paidElsewhere?: boolean;
+                    /** @description The `reference` that you sent with the refund, if the refund goes through the payment provider. */
+                    readonly providerReference?: string;
+                };
+                readonly reversal?: {
+                    readonly number: number;
+                    readonly refundId: number;
+                    readonly refundMinor: number;
+                    /** @description The refund's amount, if it was paid outside the payment provider. `refundMinor` is then 0, so that your programs do not count this money as the provider's. */
+                    readonly paidElsewhereMinor?: number;
+                    /** @description If this refund was corrected: the id of the refund that replaced it. */
+                    readonly correctedBy?: number;
+                };
+                readonly fulfillment?: {
+                    readonly number: number;
+                    readonly id: number;
+                    readonly lines?: readonly {
+                        /** @description The line's index in the order, from 0. */
+                        readonly line: number;
+                        readonly quantity: number;
+                    }[];
+                    readonly location?: string;
+                    /** @description The locations from which the parcel's units were taken. The field is absent if all units came from one location, or if each came from the location where the order had reserved it. */
+                    readonly parts?: readonly components["schemas"]["PickedPart"][];
+                    readonly tracking?: string;
+                };
+            };
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly KeyAdded: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "key-added";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly key: components["schemas"]["Key"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly KeyChanged: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "key-changed";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly key: components["schemas"]["Key"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly AccessChanged: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "access-changed";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly access: components["schemas"]["Access"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly LocationAdded: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "location-added";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly location: components["schemas"]["Location"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly UnitsTransferred: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "units-transferred";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly transfer: components["schemas"]["Transfer"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly ProductChanged: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "product-changed";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly product: components["schemas"]["Product"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly SaleChanged: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "sale-changed";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly sale: components["schemas"]["Sale"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly WaitingListJoined: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "waiting-list-joined";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly entry: components["schemas"]["WaitingListEntry"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly WaitingListLeft: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "waiting-list-left";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly entry: components["schemas"]["WaitingListEntry"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly WaitingListChanged: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "waiting-list-changed";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly entry: components["schemas"]["WaitingListEntry"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly OffersChanged: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "offers-changed";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly offers: components["schemas"]["OfferState"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly HoldOffered: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "hold-offered";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly hold: components["schemas"]["Hold"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly HoldRetaken: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "hold-retaken";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly hold: components["schemas"]["Hold"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly RefundDue: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "refund-due";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly hold: components["schemas"]["Hold"];
+            /** @description Why Bazaar refused to create an order for a buyer's payment. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the hold does not have the version or total that your confirmation expected. `paid-twice` means that another payment came first. Any other value, such as `insufficient-stock`, says why the units can no longer be bought. */
+            readonly cause: string;
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly PaymentRefused: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "payment-refused";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly hold: components["schemas"]["Hold"];
+            /** @description Why Bazaar refused to create an order for a buyer's payment. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the hold does not have the version or total that your confirmation expected. `paid-twice` means that another payment came first. Any other value, such as `insufficient-stock`, says why the units can no longer be bought. */
+            readonly cause: string;
+            /** @description In a `payment-refused` change: the reference of the payment for which Bazaar refused to create an order. It is empty if the customer was erased. */
+            readonly reference: string;
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
         readonly Remedy: {
             /** @description A description of the remedy, to show to a person. */
             readonly label: string;
@@ -2142,6 +2831,216 @@ export interface components {
             readonly id: number;
             readonly quantity: number;
             readonly location: string;
+        };
+        readonly ItemsQuery: {
+            /**
+             * @description With `format=csv`: `comma` writes amounts with a decimal comma, and semicolons between the cells.
+             * @enum {string}
+             */
+            readonly decimal?: "comma" | "point";
+            /** @description With `format=csv`: exports a count sheet, with the columns `sku`, `name`, `location`, `on hand at export` and an empty `counted`. Fill it in, and import it with `job=count`. */
+            readonly countSheet?: boolean;
+            /** @description Only items of this topic. */
+            readonly topic?: string;
+            /** @description Only the variants of this product. */
+            readonly product?: string;
+            /** @description The one item that has this sku, or none. Cannot be combined with other filters. */
+            readonly sku?: string;
+            /** @description Only items with this text in their name or title. The search ignores upper and lower case. */
+            readonly q?: string;
+            /** @description If true, the search text `q` is also looked for in the items' skus. */
+            readonly searchSkus?: boolean;
+            /** @description If true, the search text `q` is split into words, and an item matches if it has all of them, in any order. */
+            readonly searchWords?: boolean;
+            /**
+             * @description How the items are sorted; by default by `id`. `stock` puts the lowest stock first, and `sales` puts the most traded items first.
+             * @enum {string}
+             */
+            readonly sort?: "id" | "name" | "stock" | "sales";
+            /** @description Only items that have at most this many units for sale. */
+            readonly maxQuantity?: number;
+            /**
+             * @description If true, the list has only the retired items, which are otherwise left out.
+             * @enum {string}
+             */
+            readonly retired?: "true" | "false";
+            /** @description The maximum number of results; by default 100. */
+            readonly limit?: number;
+            /** @description Where the page begins. The URL in the reply's `Link` header sets it for the next page. */
+            readonly after?: string;
+            /**
+             * @description `stale`: the last known value, with its Age. Works even if no majority of replicas is available. Without it the read is linearizable.
+             * @enum {string}
+             */
+            readonly consistency?: "stale";
+            /** @description Wait for a state at or beyond this position. */
+            readonly atLeast?: number;
+            /**
+             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only `since` and `until`. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
+             * @enum {string}
+             */
+            readonly format?: "csv" | "jsonl";
+        };
+        readonly OrdersQuery: {
+            /** @description Only orders with a line of this item. */
+            readonly name?: string;
+            /** @description Only orders that took units of this item, directly or through a bundle. */
+            readonly uses?: string;
+            /** @description Finds the orders that bought an item while its `requiresShipping` was off, which helps if you turned that setting on too late. Name the item in the parameter `uses`, as in `uses=Mug&shippingMissed=true`. Cancelled and returned units do not count. */
+            readonly shippingMissed?: boolean;
+            /** @description Only the results for this customer. */
+            readonly customer?: string;
+            /** @description Only orders that have this reference now, had it when they were placed, or came from a hold that had it. */
+            readonly reference?: string;
+            /** @description Search by order number, sku or product. The search also finds your text within item names, customers, references, metadata values and tracking texts. `#17` finds only order 17. */
+            readonly q?: string;
+            /**
+             * Format: date-time
+             * @description Only what happened at this time or later.
+             */
+            readonly since?: string;
+            /**
+             * Format: date-time
+             * @description Only what happened before this time.
+             */
+            readonly until?: string;
+            /**
+             * @description Only orders with this status.
+             * @enum {string}
+             */
+            readonly status?: "filled" | "cancelled";
+            /** @description Only orders that are `unfulfilled`, `partial` or `fulfilled`. Separate several states with commas. */
+            readonly fulfillment?: string;
+            /** @description If true, only orders for which the shop owes money because a refund was reversed. */
+            readonly owed?: boolean;
+            /** @description Only orders with a higher number. For the next page, follow the reply's `Link` header. */
+            readonly after?: number;
+            /** @description Only orders with a lower number. The URL in the reply's `Link` header sets it for the next page. */
+            readonly before?: number;
+            /**
+             * @description With `format=csv`: `comma` writes amounts with a decimal comma, and semicolons between the cells.
+             * @enum {string}
+             */
+            readonly decimal?: "comma" | "point";
+            /** @description With `format=csv`: the IANA name of the zone in which times are written, such as Europe/Berlin; by default UTC. */
+            readonly timeZone?: string;
+            /** @description If true, the CSV export has texts as they were typed. Otherwise, Bazaar puts an apostrophe before a leading `=`, `+`, `-` or `@`, so that spreadsheets do not run a buyer's text as a formula. Never open a raw export in a spreadsheet. */
+            readonly raw?: boolean;
+            /** @description If true, the CSV export has a row for each payment and refund, with discounts, shipping and tax. `since` and `until` then apply to the time of each row. */
+            readonly payments?: boolean;
+            /**
+             * @description Adds detail to the CSV export of payments (`payments=true`). With `parts`, each refund is split into columns for goods, discount, shipping, fee and tax. With `taxes`, each payment or refund gets one row per tax.
+             * @enum {string}
+             */
+            readonly breakdown?: "parts" | "taxes";
+            /** @description If true, the CSV export has a row for each line that is still to ship, with metadata as columns and without amounts. A key with the scope `fulfill` may request this export. */
+            readonly shipping?: boolean;
+            /** @description With `shipping=true`: only the units that this location packs. */
+            readonly location?: string;
+            /** @description If true, the CSV export also has the column `revenue`, whose sum is the revenue of `GET /reports/sales`. */
+            readonly revenue?: boolean;
+            /** @description The maximum number of results; by default 100. */
+            readonly limit?: number;
+            /**
+             * @description `stale`: the last known value, with its Age. Works even if no majority of replicas is available. Without it the read is linearizable.
+             * @enum {string}
+             */
+            readonly consistency?: "stale";
+            /** @description Wait for a state at or beyond this position. */
+            readonly atLeast?: number;
+            /**
+             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only `since` and `until`. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
+             * @enum {string}
+             */
+            readonly format?: "csv" | "jsonl";
+        };
+        readonly HoldsQuery: {
+            /** @description Selects only the holds of this customer. */
+            readonly customer?: string;
+            /** @description Selects only the holds that contain the item with this name, alone or in a bundle. */
+            readonly name?: string;
+            /** @description The maximum number of results; by default 100. */
+            readonly limit?: number;
+            /** @description Where the page begins. The URL in the reply's `Link` header sets it for the next page. */
+            readonly after?: number;
+        };
+        readonly ChangesQuery: {
+            /**
+             * Format: date-time
+             * @description Only what happened at this time or later.
+             */
+            readonly since?: string;
+            /**
+             * Format: date-time
+             * @description Only what happened before this time.
+             */
+            readonly until?: string;
+            /**
+             * @description With `format=csv`: `comma` writes amounts with a decimal comma, and semicolons between the cells.
+             * @enum {string}
+             */
+            readonly decimal?: "comma" | "point";
+            /** @description With `format=csv`: the IANA name of the zone in which times are written, such as Europe/Berlin; by default UTC. */
+            readonly timeZone?: string;
+            /** @description If true, the CSV export has texts as they were typed. Otherwise, Bazaar puts an apostrophe before a leading `=`, `+`, `-` or `@`, so that spreadsheets do not run a buyer's text as a formula. Never open a raw export in a spreadsheet. */
+            readonly raw?: boolean;
+            /** @description Only changes after this log position. To read on, send the previous reply's `next`. */
+            readonly after?: number;
+            /** @description The page ends once it has this many changes, by default 100; it can have more, because the changes of one command stay on one page. */
+            readonly limit?: number;
+            /** @description Only changes of this item's own stock. A bundle's stock also changes with its components, so follow the names in the reply's `stockDependsOn` too. A change can affect other items as well, as an order of mugs and cups does. Its field `stock` then lists those items too. The reply is 404 if no item has this name now. */
+            readonly name?: string;
+            /**
+             * @description Use this with the parameter `name`. `include` lists that item's price changes as well as its stock changes, and `only` lists just its price changes.
+             * @enum {string}
+             */
+            readonly prices?: "include" | "only";
+            /** @description Seconds to wait for the next change if there is none. */
+            readonly wait?: number;
+            /**
+             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only `since` and `until`. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
+             * @enum {string}
+             */
+            readonly format?: "csv" | "jsonl";
+        };
+        readonly PurchasesQuery: {
+            /** @description Only the results for this customer. */
+            readonly customer?: string;
+            /** @description Only the purchase of this order. */
+            readonly order?: number;
+            /** @description Has no effect: refunds that nobody has confirmed are always listed. */
+            readonly unconfirmed?: boolean;
+            /** @description Has no effect: orders that are or may be unpaid are always listed. */
+            readonly unpaid?: boolean;
+            /** @description Only orders with a lower number. The URL in the reply's `Link` header sets it for the next page. */
+            readonly before?: number;
+            /** @description The maximum number of results; by default 100. */
+            readonly limit?: number;
+        };
+        readonly WaitingListQuery: {
+            /** @description Only the entries for this item. */
+            readonly name?: string;
+            /** @description Only the entries of this customer. */
+            readonly customer?: string;
+            /** @description The maximum number of results; by default 100. */
+            readonly limit?: number;
+            /** @description Where the page begins. The URL in the reply's `Link` header sets it for the next page. */
+            readonly after?: number;
+        };
+        readonly SalesReportQuery: {
+            /** @description The first day, such as 2027-03-01; by default today. */
+            readonly from?: string;
+            /** @description The last day, which is included; by default today. */
+            readonly to?: string;
+            /** @description The IANA name of the zone in which days and hours begin, such as Europe/Berlin; by default UTC. */
+            readonly timeZone?: string;
+            /**
+             * @description Whether the report has figures for each hour or each day; by default `day`. A daily report covers at most 1096 days, and an hourly report at most 92 days.
+             * @enum {string}
+             */
+            readonly by?: "hour" | "day";
+            /** @description If true, the report also says how much buyers still owe for their orders. Such a report takes longer. */
+            readonly unpaid?: boolean;
         };
     };
     responses: never;

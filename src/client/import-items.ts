@@ -6,8 +6,7 @@
 import { changeResult } from "./answers.ts";
 import type { Fields } from "./fields.ts";
 import type { ParcelImportResult } from "./order-types.ts";
-import { parseImport } from "./parse.ts";
-import { parseImportedParcels } from "./parsers.generated.ts";
+import { parseImported, parseImportedParcels } from "./parsers.generated.ts";
 import type { Requester } from "./requester.ts";
 import type { ImportOptions, ImportResult, ParcelImportOptions } from "./types.ts";
 
@@ -36,7 +35,7 @@ export async function importItems(
   job: "edit" | "receive" | "count" | undefined,
 ): Promise<ImportResult> {
   const path = `/${resource}/import?${queryOf({ ...options, job })}`;
-  return await upload(api, path, file, options.dryRun, parseImport);
+  return await upload(api, path, file, options.dryRun, parseImported);
 }
 
 export async function importParcels(

@@ -2,7 +2,7 @@
 import { readData, unexpected } from "./answers.ts";
 import { eventDataReader } from "./event-data.ts";
 import { ClientFailure, isInterruption } from "./failure.ts";
-import { parseLiveStock } from "./parse-stock.ts";
+import { parseLiveStock } from "./parse.ts";
 import { type Requester, withQuery } from "./requester.ts";
 import type { Lasting, LiveStock, LiveSubject } from "./sale-types.ts";
 

@@ -2,8 +2,10 @@
  * The types for what happens to an order after it is placed: amounts, metadata, shipping, refunds and exchanges. See
  * also types.ts.
  */
+
 import type { components } from "./api.generated.ts";
-import type { Concluded, DryRun, Imported, LineWish, Order, Refused, ReplyFacts } from "./types.ts";
+import type { LookupResult, WriteResult } from "./outcomes.ts";
+import type { Concluded, DryRun, Imported, LineWish, Order, Page, Refused } from "./types.ts";
 
 type Api = components["schemas"];
 
@@ -32,10 +34,8 @@ export type FulfillmentCancellation = Pick<Fulfillment, "id"> & Pick<Fulfillment
 /** An order without prices or other amounts, as warehouse staff see it. */
 export type PackingOrder = Api["PackingOrder"];
 
-export interface PackingOrdersPage {
+export interface PackingOrdersPage extends Page {
   readonly orders: readonly PackingOrder[];
-  readonly next: string | undefined;
-  readonly facts: ReplyFacts;
 }
 
 type ImportedParcels = Omit<Api["ImportedParcels"], "warnings"> & Pick<Imported, "warnings">;
@@ -55,27 +55,16 @@ export type RefundCorrection = Api["RefundCorrection"] & DryRun;
 /** An order with all its exchanges, and what the payment provider should hold for them. */
 export type Purchase = Api["Purchase"];
 
-export type PurchaseResult =
-  | { readonly kind: "found"; readonly purchase: Purchase; readonly facts: ReplyFacts }
-  | { readonly kind: "missing"; readonly facts: ReplyFacts };
+export type PurchaseResult = LookupResult<{ purchase: Purchase }>;
 
-export interface PurchaseFilter {
-  readonly customer?: string;
-  readonly order?: number;
-  /** Has no effect: refunds that no outcome confirms are always listed. */
-  readonly unconfirmed?: boolean;
-  /** Has no effect: purchases that are or may be unpaid are always listed. */
-  readonly unpaid?: boolean;
+export interface PurchaseFilter extends Omit<Api["PurchasesQuery"], "before"> {
   /** The `next` of the previous page. */
   readonly before?: number | string;
-  readonly limit?: number;
 }
 
 /** A page may be short or empty although it has a `next`. */
-export interface PurchasesPage {
+export interface PurchasesPage extends Page {
   readonly purchases: readonly Purchase[];
-  readonly next: string | undefined;
-  readonly facts: ReplyFacts;
 }
 
 export interface PayoutOptions {
@@ -100,19 +89,14 @@ export interface ExchangeWish extends Omit<Api["NewExchange"], "lines" | "ticket
   readonly ticket?: string | undefined;
 }
 
-/** The result of a write to an order: the `order` after the change, or a refusal. */
-type OrderWriteResult<Kind, Shown = Order> = ({ readonly kind: Kind; readonly order: Shown } | Refused) &
-  Concluded;
-
-export type FulfillmentResult = OrderWriteResult<"fulfilled">;
-export type RefundResult = OrderWriteResult<"refunded">;
-export type OrderChangeResult = OrderWriteResult<"changed">;
-export type ParcelResult = OrderWriteResult<"fulfilled", PackingOrder>;
-export type ParcelChangeResult = OrderWriteResult<"changed", PackingOrder>;
+export type FulfillmentResult = WriteResult<"fulfilled", { order: Order }>;
+export type RefundResult = WriteResult<"refunded", { order: Order }>;
+export type OrderChangeResult = WriteResult<"changed", { order: Order }>;
+export type ParcelResult = WriteResult<"fulfilled", { order: PackingOrder }>;
+export type ParcelChangeResult = WriteResult<"changed", { order: PackingOrder }>;
 
 /** The default terms of sale for new items. */
 export type ItemDefaults = Api["ItemDefaults"];
 export type ItemDefaultsChange = Api["ItemDefaultsChange"];
 
-export type ItemDefaultsResult = ({ readonly kind: "changed"; readonly defaults: ItemDefaults } | Refused) &
-  Concluded;
+export type ItemDefaultsResult = WriteResult<"changed", { defaults: ItemDefaults }>;

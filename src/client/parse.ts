@@ -10,28 +10,21 @@ import {
   type FieldParser,
   type Fields,
   fields,
+  flag,
   integer,
   list,
+  listOf,
   MalformedReply,
   optionalFields,
   optionalInteger,
   optionalText,
   type Parser,
   text,
+  textMap,
 } from "./fields.ts";
 import * as generated from "./parsers.generated.ts";
-import type {
-  Cluster,
-  ClusterProcess,
-  Hold,
-  Imported,
-  Item,
-  Leader,
-  Order,
-  Placed,
-  Refused,
-  Webhook,
-} from "./types.ts";
+import type { LiveStock, SaleState } from "./sale-types.ts";
+import type { Cluster, ClusterProcess, Hold, Item, Leader, Order, Placed, Refused } from "./types.ts";
 
 /** Parses a reply's JSON body, which is `{"data": …}` or `{"error": …}`. */
 export function parseBody(body: string): Fields {
@@ -68,14 +61,6 @@ export function parseItems(value: unknown): Item[] {
 
 export const parseOrder: Parser<Order> = generated.parseOrder;
 
-export const parseWebhook: Parser<Webhook> = generated.parseWebhook;
-
-export function parseWebhooks(value: unknown): Webhook[] {
-  return list(value, "the list of webhooks").map(parseWebhook);
-}
-
-export const parseImport: Parser<Imported> = generated.parseImported;
-
 export function parseForgotten(value: unknown): {
   readonly orders: number;
   readonly unshipped?: readonly number[];
@@ -89,18 +74,7 @@ export function parseForgotten(value: unknown): {
   };
 }
 
-export function parseOrders(value: unknown): Order[] {
-  return list(value, "the list of orders").map(parseOrder);
-}
-
 export const parseHold: Parser<Hold> = generated.parseHold;
-
-export function parseHolds(value: unknown): Hold[] {
-  return list(value, "the list of holds").map(parseHold);
-}
-
-export const parseReleased: Parser<{ readonly released: number; readonly remaining: number }> =
-  generated.parseReleasedHolds;
 
 /**
  * Parsers for the optional fields of a refusal. They are applied whatever the reason, so that a newer service's unknown
@@ -175,4 +149,25 @@ export function parseCluster(value: unknown): Cluster {
     leader: optionalText(cluster, "leader"),
     processes: list(cluster.processes, `"processes"`).map(parseProcess),
   };
+}
+
+export function parseSaleState(value: unknown): SaleState {
+  const sale = fields(value, "a sale");
+  return {
+    ...generated.parseSale(sale),
+    available: integer(sale, "available"),
+    held: integer(sale, "held"),
+    waiting: integer(sale, "waiting"),
+  };
+}
+
+const parseLiveItems = listOf((item) => ({
+  name: text(item, "name"),
+  available: integer(item, "available"),
+  held: integer(item, "held"),
+  ...optionalFields(item, { options: textMap }),
+}));
+
+export function parseLiveStock(event: Fields): LiveStock {
+  return { items: parseLiveItems(event, "items"), ...optionalFields(event, { stale: flag }) };
 }

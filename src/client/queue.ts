@@ -1,7 +1,7 @@
 /** A buyer's side of a sale's queue (docs/build/waiting-room.md): polls once, or until the buyer is admitted. */
 import { readData, refusalOf } from "./answers.ts";
 import { isInterruption } from "./failure.ts";
-import { parseQueueState } from "./parse-sales.ts";
+import { parsePlace } from "./parsers.generated.ts";
 import type { Requester } from "./requester.ts";
 import type { QueueRequest, QueueResult, WaitOptions, WaitResult } from "./sale-types.ts";
 
@@ -26,7 +26,7 @@ export async function askQueue(
   const reply = await api.sender.send(what, { kind: "read" }, { signal });
   const { answer, facts } = reply;
   if (answer.status !== 200) return { ...refusalOf(reply, undefined), facts };
-  const state = readData(answer, (body) => parseQueueState(body.data));
+  const state = readData(answer, (body) => parsePlace(body.data));
   return { ...state, kind: state.status, facts };
 }
 

@@ -4,112 +4,95 @@
  */
 
 import { readData, readOptionalData } from "./answers.ts";
-import { each, type Fields, fields, list, optionalFields, text } from "./fields.ts";
+import { each, type Fields, fields, list, optionalFields, type Parser, text } from "./fields.ts";
 import {
   parseBatch,
   parseCluster,
   parseForgotten,
   parseHold,
-  parseHolds,
   parseItem,
   parseItems,
   parseLeader,
   parseOrder,
-  parseOrders,
-  parseReleased,
-  parseWebhook,
-  parseWebhooks,
-} from "./parse.ts";
-import { parseAccess, parseKey, parseKeys } from "./parse-access.ts";
-import { parseChanges } from "./parse-changes.ts";
-import { parseCashBookRow, parseSalesReport } from "./parse-report.ts";
-import {
-  parseAdmission,
-  parseEntries,
-  parseEntry,
-  parseEntryOrOffer,
-  parseOfferState,
-  parseRemoved,
-  parseSale,
   parseSaleState,
-  parseSales,
-} from "./parse-sales.ts";
-import {
-  parseItemDefaults,
-  parseLocation,
-  parseLocations,
-  parseProduct,
-  parseTransfer,
-} from "./parse-stock.ts";
-import { parsePackingOrder, parsePurchase, parseSaleWarning } from "./parsers.generated.ts";
+} from "./parse.ts";
+import { parseChanges } from "./parse-changes.ts";
+import * as generated from "./parsers.generated.ts";
 import { dataOf, lookup, pageOf, result } from "./results.ts";
 import type { WaitingListEntryResult } from "./sale-types.ts";
 import type { FinalReply } from "./sender.ts";
 import type { ChangesPage, ItemResult } from "./types.ts";
 
+const listParser =
+  <T>(what: string, parse: Parser<T>): Parser<T[]> =>
+  (value) =>
+    list(value, what).map(parse);
+
 export const changedItem = result("changed", "item", parseItem);
 export const placed = result("placed", "order", parseOrder);
 export const held = result("held", "hold", parseHold);
-export const changedWebhook = result("changed", "webhook", parseWebhook);
+export const changedWebhook = result("changed", "webhook", generated.parseWebhook);
 export const webhookWithSecret = result("changed", "webhook", (data) => ({
-  ...parseWebhook(data),
+  ...generated.parseWebhook(data),
   secret: text(fields(data, "a webhook"), "secret"),
 }));
-export const changedSale = result("changed", "sale", parseSale);
-export const issuedAdmission = result("issued", "admission", parseAdmission);
-export const changedKey = result("changed", "apiKey", parseKey);
-export const changedProduct = result("changed", "product", parseProduct);
-export const addedLocation = result("added", "location", parseLocation);
-export const transferredTransfer = result("transferred", "transfer", parseTransfer);
+export const changedSale = result("changed", "sale", generated.parseSale);
+export const issuedAdmission = result("issued", "admission", generated.parseAdmission);
+export const changedKey = result("changed", "apiKey", generated.parseKey);
+export const changedProduct = result("changed", "product", generated.parseProduct);
+export const addedLocation = result("added", "location", generated.parseLocation);
+export const transferredTransfer = result("transferred", "transfer", generated.parseTransfer);
 export const cancelledOrder = result("cancelled", "order", parseOrder);
 export const returnedOrder = result("returned", "order", parseOrder);
 export const fulfilledOrder = result("fulfilled", "order", parseOrder);
 export const refundedOrder = result("refunded", "order", parseOrder);
 export const changedOrder = result("changed", "order", parseOrder);
-export const shippedParcel = result("fulfilled", "order", parsePackingOrder);
-export const changedParcel = result("changed", "order", parsePackingOrder);
-export const changedDefaults = result("changed", "defaults", parseItemDefaults);
+export const shippedParcel = result("fulfilled", "order", generated.parsePackingOrder);
+export const changedParcel = result("changed", "order", generated.parsePackingOrder);
+export const changedDefaults = result("changed", "defaults", generated.parseItemDefaults);
 export const releasedHold = result("released", "hold", parseHold);
-export const joinedEntry = result("joined", "entry", parseEntry);
-export const leftEntry = result("left", "entry", parseEntry);
-export const changedOffers = result("changed", "offers", parseOfferState);
-export const removedEntries = ({ data }: Fields) => ({ kind: "removed", ...parseRemoved(data) }) as const;
-export const changedAccess = result("changed", "access", parseAccess);
+export const joinedEntry = result("joined", "entry", generated.parseWaitingListEntry);
+export const leftEntry = result("left", "entry", generated.parseWaitingListEntry);
+export const changedOffers = result("changed", "offers", generated.parseOfferState);
+export const removedEntries = ({ data }: Fields) =>
+  ({ kind: "removed", ...generated.parseRemovedEntries(data) }) as const;
+export const changedAccess = result("changed", "access", generated.parseAccess);
 export const batch = result("batch", "results", parseBatch);
-export const releasedHolds = ({ data }: Fields) => ({ kind: "released", ...parseReleased(data) }) as const;
+export const releasedHolds = ({ data }: Fields) =>
+  ({ kind: "released", ...generated.parseReleasedHolds(data) }) as const;
 export const forgotten = ({ data }: Fields) => ({ kind: "forgotten", ...parseForgotten(data) }) as const;
 export const addedKey = ({ data }: Fields) =>
-  ({ kind: "added", apiKey: parseKey(data), secret: text(fields(data, "a key"), "secret") }) as const;
+  ({
+    kind: "added",
+    apiKey: generated.parseKey(data),
+    secret: text(fields(data, "a key"), "secret"),
+  }) as const;
 
 export const item = lookup("item-not-found", "item", parseItem);
-export const product = lookup("product-not-found", "product", parseProduct);
+export const product = lookup("product-not-found", "product", generated.parseProduct);
 export const hold = lookup("hold-not-found", "hold", parseHold);
 export const sale = lookup("sale-not-found", "sale", parseSaleState);
 export const order = lookup("order-not-found", "order", parseOrder);
-export const purchase = lookup("order-not-found", "purchase", parsePurchase);
+export const purchase = lookup("order-not-found", "purchase", generated.parsePurchase);
 export const orderHistory = lookup("order-not-found", "changes", parseChanges);
 
 export const items = pageOf("items", parseItems);
-export const holds = pageOf("holds", parseHolds);
-export const entries = pageOf("entries", parseEntries);
-export const ordersToShip = pageOf("orders", (data) =>
-  list(data, "the list of orders").map(parsePackingOrder),
-);
-export const purchases = pageOf("purchases", (data) =>
-  list(data, "the list of purchases").map(parsePurchase),
-);
-export const orders = pageOf("orders", parseOrders);
+export const holds = pageOf("holds", listParser("the list of holds", parseHold));
+export const entries = pageOf("entries", listParser("the list of entries", generated.parseWaitingListEntry));
+export const ordersToShip = pageOf("orders", listParser("the list of orders", generated.parsePackingOrder));
+export const purchases = pageOf("purchases", listParser("the list of purchases", generated.parsePurchase));
+export const orders = pageOf("orders", listParser("the list of orders", parseOrder));
 
-export const itemDefaults = dataOf(parseItemDefaults);
-export const locations = dataOf(parseLocations);
-export const offerState = dataOf(parseOfferState);
-export const sales = dataOf(parseSales);
-export const saleWarnings = dataOf((data) => list(data, "the list of warnings").map(parseSaleWarning));
-export const salesReport = dataOf(parseSalesReport);
-export const cashBook = pageOf("rows", (data) => list(data, "the cash book").map(parseCashBookRow));
-export const webhooks = dataOf(parseWebhooks);
-export const keys = dataOf(parseKeys);
-export const access = dataOf(parseAccess);
+export const itemDefaults = dataOf(generated.parseItemDefaults);
+export const locations = dataOf(listParser("the list of locations", generated.parseLocation));
+export const offerState = dataOf(generated.parseOfferState);
+export const sales = dataOf(listParser("the list of sales", parseSaleState));
+export const saleWarnings = dataOf(listParser("the list of warnings", generated.parseSaleWarning));
+export const salesReport = dataOf(generated.parseSalesReport);
+export const cashBook = pageOf("rows", listParser("the cash book", generated.parseCashBookRow));
+export const webhooks = dataOf(listParser("the list of webhooks", generated.parseWebhook));
+export const keys = dataOf(listParser("the list of keys", generated.parseKey));
+export const access = dataOf(generated.parseAccess);
 export const leader = dataOf(parseLeader);
 export const cluster = dataOf(parseCluster);
 
@@ -123,7 +106,12 @@ export function onlyItem(reply: FinalReply): ItemResult {
 }
 
 export function entryOrOffer({ answer, facts }: FinalReply): WaitingListEntryResult {
-  const found = readOptionalData(answer, "entry-not-found", ({ data }) => parseEntryOrOffer(data));
+  const found = readOptionalData(answer, "entry-not-found", ({ data }) => {
+    const { status, hold } = fields(data, "an entry of a waiting list");
+    return status === "offered"
+      ? ({ kind: "offered", hold: parseHold(hold) } as const)
+      : ({ kind: "waiting", entry: generated.parseWaitingListEntry(data) } as const);
+  });
   return { ...(found ?? { kind: "missing" }), facts };
 }
 

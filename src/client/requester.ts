@@ -10,13 +10,11 @@ import { parseBody } from "./parse.ts";
 import { type CallTimes, type FinalReply, Sender } from "./sender.ts";
 import { TokenCache } from "./token-cache.ts";
 import type { Attempt } from "./transport.ts";
-import type { DryRun, Refused, ReplyFacts } from "./types.ts";
+import type { Concluded, DryRun, Refused, ReplyFacts } from "./types.ts";
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 type Headers = Readonly<Record<string, string>>;
-
-type WriteOutcome<T> = (T | Refused) & { readonly key: string; readonly facts: ReplyFacts };
 
 /**
  * Matches valid request ids. An id may come from a shop's visitor, so an invalid one is dropped instead of failing the
@@ -86,7 +84,7 @@ export class Requester {
     key: string,
     parse: (body: Fields) => T,
     isWhole: (body: string) => boolean = () => true,
-  ): Promise<WriteOutcome<T>> {
+  ): Promise<(T | Refused) & Concluded> {
     const what = this.request(method, path, content);
     const reply = await this.sender.send(what, { kind: "change", key, isWhole });
     const { facts } = reply;
@@ -100,7 +98,7 @@ export class Requester {
     content: DryRun | undefined,
     key: string,
     parse: (body: Fields) => T,
-  ): Promise<WriteOutcome<T>> {
+  ): Promise<(T | Refused) & Concluded> {
     const { dryRun, ...body } = content ?? {};
     return this.change("POST", dryRun ? `${path}?dryRun=true` : path, content && body, key, parse);
   }

@@ -3,9 +3,10 @@
  * lists. A result holds its data in a field such as `item` or `order`.
  */
 import { readData, readOptionalData } from "./answers.ts";
-import { type Fields, optionalText } from "./fields.ts";
+import { type Fields, optionalText, type Parser } from "./fields.ts";
+import type { LookupResult } from "./outcomes.ts";
 import type { FinalReply } from "./sender.ts";
-import type { ReplyFacts } from "./types.ts";
+import type { Page } from "./types.ts";
 
 /** The largest page size that the service allows. Using it minimises the number of requests. */
 export const pageMax = 1_000;
@@ -13,18 +14,9 @@ export const pageMax = 1_000;
 /** The longest wait that the service allows for a long poll. Using it minimises the number of requests. */
 export const changeWaitSeconds = 30;
 
-type Parse<T> = (data: unknown) => T;
-
 type Field<Name extends string, T> = Readonly<Record<Name, T>>;
 
-type LookupResult<Name extends string, T> =
-  | ({ readonly kind: "found" } & Field<Name, T>)
-  | { readonly kind: "missing" };
-
-type Page<Name extends string, Row> = Field<Name, readonly Row[]> & {
-  readonly next: string | undefined;
-  readonly facts: ReplyFacts;
-};
+type PageOf<Name extends string, Row> = Field<Name, readonly Row[]> & Page;
 
 function field<Name extends string, T>(name: Name, value: T): Field<Name, T> {
   return { [name]: value } as Field<Name, T>;
@@ -37,12 +29,12 @@ function field<Name extends string, T>(name: Name, value: T): Field<Name, T> {
 export function result<Kind extends string, Name extends string, T>(
   kind: Kind,
   name: Name,
-  parse: Parse<T>,
+  parse: Parser<T>,
 ): (body: Fields) => { readonly kind: Kind } & Field<Name, T> {
   return ({ data }) => ({ kind, ...field(name, parse(data)) });
 }
 
-export function dataOf<T>(parse: Parse<T>): (reply: FinalReply) => T {
+export function dataOf<T>(parse: Parser<T>): (reply: FinalReply) => T {
   return ({ answer }) => readData(answer, ({ data }) => parse(data));
 }
 
@@ -50,8 +42,8 @@ export function dataOf<T>(parse: Parse<T>): (reply: FinalReply) => T {
 export function lookup<Name extends string, T>(
   reason: string,
   name: Name,
-  parse: Parse<T>,
-): (reply: FinalReply) => LookupResult<Name, T> & { readonly facts: ReplyFacts } {
+  parse: Parser<T>,
+): (reply: FinalReply) => LookupResult<Field<Name, T>> {
   return ({ answer, facts }) => {
     const found = readOptionalData(answer, reason, ({ data }) => field(name, parse(data)));
     return found === undefined ? { kind: "missing", facts } : { kind: "found", ...found, facts };
@@ -60,8 +52,8 @@ export function lookup<Name extends string, T>(
 
 export function pageOf<Name extends string, Row>(
   name: Name,
-  parse: Parse<readonly Row[]>,
-): (reply: FinalReply) => Page<Name, Row> {
+  parse: Parser<readonly Row[]>,
+): (reply: FinalReply) => PageOf<Name, Row> {
   return ({ answer, facts }) =>
     readData(answer, (body) => ({
       ...field(name, parse(body.data)),
@@ -73,7 +65,7 @@ export function pageOf<Name extends string, Row>(
 /** Yields the rows of all pages. `read` receives the previous page's `next` cursor. */
 export async function* eachRow<Name extends string, Row>(
   name: Name,
-  read: (next: string | undefined) => Promise<Page<NoInfer<Name>, Row>>,
+  read: (next: string | undefined) => Promise<PageOf<NoInfer<Name>, Row>>,
 ): AsyncGenerator<Row, void, undefined> {
   for (let page = await read(undefined); ; page = await read(page.next)) {
     yield* page[name];

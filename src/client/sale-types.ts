@@ -6,6 +6,7 @@
 import type { components } from "./api.generated.ts";
 import type { ClientFailure } from "./failure.ts";
 import type { Adjustment, Metadata } from "./order-types.ts";
+import type { LookupResult, WriteResult } from "./outcomes.ts";
 import type {
   Actor,
   Concluded,
@@ -29,7 +30,7 @@ export type NewSale = Api["NewSale"];
 export type SaleState = Sale & Required<Pick<Api["Sale"], "available" | "held" | "waiting">>;
 
 /** The result of a write to a sale: the `sale` after the change, or a refusal. */
-export type SaleChangeResult = ({ readonly kind: "changed"; readonly sale: Sale } | Refused) & Concluded;
+export type SaleChangeResult = WriteResult<"changed", { sale: Sale }>;
 
 export type SaleWarning = Api["SaleWarning"];
 
@@ -38,12 +39,9 @@ export type SaleChange = Api["SaleChange"];
 /** A waiting-room ticket that lets its customer buy without queueing. */
 export type Admission = Api["Admission"];
 
-export type AdmissionResult = ({ readonly kind: "issued"; readonly admission: Admission } | Refused) &
-  Concluded;
+export type AdmissionResult = WriteResult<"issued", { admission: Admission }>;
 
-export type SaleResult =
-  | { readonly kind: "found"; readonly sale: SaleState; readonly facts: ReplyFacts }
-  | { readonly kind: "missing"; readonly facts: ReplyFacts };
+export type SaleResult = LookupResult<{ sale: SaleState }>;
 
 /**
  * Identifies the buyer who polls a sale's queue. Without `ticket`, the buyer joins the queue. A shop's server that
@@ -90,10 +88,9 @@ export interface WaitOptions extends QueueRequest, Lasting {
 export type WaitingListWish = ({ readonly name: string } | { readonly sku: string }) &
   Pick<Api["NewWaitingListEntry"], "quantity" | "customer" | "reference" | "expiresIn">;
 
-export type JoinResult = ({ readonly kind: "joined"; readonly entry: WaitingListEntry } | Refused) &
-  Concluded;
+export type JoinResult = WriteResult<"joined", { entry: WaitingListEntry }>;
 
-export type LeaveResult = ({ readonly kind: "left"; readonly entry: WaitingListEntry } | Refused) & Concluded;
+export type LeaveResult = WriteResult<"left", { entry: WaitingListEntry }>;
 
 /**
  * The state of a waiting-list entry. `offered` means that units were reserved for the customer in the hold `hold`. That
@@ -112,16 +109,9 @@ export type RemovalResult = (({ readonly kind: "removed" } & Api["RemovedEntries
 
 export type OfferState = Api["OfferState"];
 
-export type OfferStateResult = ({ readonly kind: "changed"; readonly offers: OfferState } | Refused) &
-  Concluded;
+export type OfferStateResult = WriteResult<"changed", { offers: OfferState }>;
 
-export interface WaitingListFilter {
-  /** Selects only entries for the item with this name. */
-  readonly name?: string;
-  readonly customer?: string;
-  /** The size of a page, from 1 to 1,000; default 100. */
-  readonly limit?: number;
-}
+export interface WaitingListFilter extends Omit<Api["WaitingListQuery"], "after"> {}
 
 export interface WaitingListPage extends Page {
   readonly entries: readonly WaitingListEntry[];
@@ -183,19 +173,8 @@ export interface LiveItem {
   readonly options?: Readonly<Record<string, string>>;
 }
 
-/**
- * The period of a sales report. `from` and `to` are days such as `2027-03-01`, and both are included. By default the
- * report covers today, in UTC, grouped by day.
- */
-export interface SalesReportFilter {
-  readonly from?: string;
-  readonly to?: string;
-  /** An IANA name, such as `Europe/Berlin`. */
-  readonly timeZone?: string;
-  readonly by?: "hour" | "day";
-  /** Also add up what is unpaid today of these orders. */
-  readonly unpaid?: boolean;
-}
+/** The period of a sales report. By default the report covers today, in UTC, grouped by day. */
+export interface SalesReportFilter extends Readonly<Api["SalesReportQuery"]> {}
 
 /** A movement of money that bypassed the payment provider, or a settlement by hand. */
 export interface CashBookRow extends Omit<Api["CashBookRow"], "by"> {
@@ -210,10 +189,8 @@ export interface CashBookFilter extends Pick<OrderFilter, "since" | "until" | "l
 export type CashBookExport = Pick<OrderExport, "since" | "until" | "timeZone" | "decimal" | "raw">;
 
 /** A page may be short or empty although it has a `next`. */
-export interface CashBookPage {
+export interface CashBookPage extends Page {
   readonly rows: readonly CashBookRow[];
-  readonly next: string | undefined;
-  readonly facts: ReplyFacts;
 }
 
 /** The sales of the orders in a date range, net of their later returns and cancellations. */

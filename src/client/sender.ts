@@ -39,12 +39,6 @@ export interface FinalReply {
   readonly facts: ReplyFacts;
 }
 
-/**
- * @deprecated Use `FinalReply`.
- * @public
- */
-export type Exchanged = FinalReply;
-
 /** The defaults documented in `ConnectionOptions`. */
 const defaultOptions = {
   connections: 64,
@@ -174,11 +168,6 @@ export class Sender {
     } finally {
       this.#pendingCalls--;
     }
-  }
-
-  /** @deprecated Use `send`. */
-  exchange(what: Attempt, effect: Effect, times?: CallTimes): Promise<FinalReply> {
-    return this.send(what, effect, times);
   }
 
   async #sendUntilAnswered(call: PendingCall): Promise<FinalReply> {

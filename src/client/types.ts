@@ -4,7 +4,10 @@
  */
 
 import type { components } from "./api.generated.ts";
+import type { Concluded, LookupResult, Refused, ReplyFacts, WriteResult } from "./outcomes.ts";
 import type { optionalOfItem, optionalOfOrder } from "./parsers.generated.ts";
+
+export type { Concluded, Refused, ReplyFacts } from "./outcomes.ts";
 
 type Api = components["schemas"];
 
@@ -20,27 +23,6 @@ type ParsedReply<Reply, Optional extends keyof Reply = never> = {
 type RedundantField = "price" | "total" | "name" | "quantity";
 
 export type Side = "buy" | "sell";
-
-/**
- * A reply's metadata: its status, headers and timing. `startNs` and `endNs` are times of the client's monotonic clock,
- * and span all attempts.
- */
-export interface ReplyFacts {
-  readonly status: number;
-  /**
-   * The reply's `Bazaar-Position` header, a log position. For an order, it is where the order was placed. For an item,
-   * it is the item's last change. For a list, it is the state that the list shows.
-   */
-  readonly position: number | undefined;
-  /** Whether this is the stored reply to an earlier request with the same idempotency key. */
-  readonly replayed: boolean;
-  readonly cache: string | undefined;
-  /** How old the data may be. Set only for reads that may be stale. */
-  readonly ageMs: number | undefined;
-  readonly startNs: number;
-  readonly endNs: number;
-  readonly attempts: number;
-}
 
 /**
  * The fields of an item that a reply may lack. `unitsSold` is missing only if the service is too old to support
@@ -203,88 +185,6 @@ export type Transfer = Api["Transfer"];
 /** A request to move available units to another location. */
 export type TransferWish = Api["NewTransfer"];
 
-/** The service refused the request, which had no effect. */
-export interface Refused {
-  readonly kind: "refused";
-  readonly reason: string;
-  readonly message: string;
-  /** `message` without its advice on HTTP, such as to use a new key. Absent if it has no such advice. */
-  readonly plainMessage?: string;
-  readonly status: number;
-  /**
-   * The available quantity, if the stock was too low. If `usedBy` is set, this is the quantity of the bundle's
-   * component.
-   */
-  readonly available: number | undefined;
-  /** The item's current price, if the refusal is about the price. */
-  readonly priceMinor: number | undefined;
-  /**
-   * The number of the order that the refused request named. If the request named a hold that has already been
-   * confirmed, the number of the resulting order.
-   */
-  readonly order: number | undefined;
-  /** The longest hold duration allowed, in seconds. Set if the requested duration was too long. */
-  readonly secondsLeft: number | undefined;
-  /** The item that the refusal is about. */
-  readonly name?: string;
-  /** The name of the product that caused the refusal: its purchase limit was reached, or it does not exist. */
-  readonly product?: string;
-  /**
-   * The name of the ordered bundle, if the reason is `insufficient-stock` and the item `name` is one of the bundle's
-   * components.
-   */
-  readonly usedBy?: string;
-  /**
-   * Set if the reason is `insufficient-stock`: the units that are held for other buyers, and may become available
-   * again.
-   */
-  readonly held?: number;
-  /**
-   * The name of the stock location that caused the refusal. The location does not exist, already exists, or has stock
-   * that is not for sale.
-   */
-  readonly location?: string;
-  /** Set if the reason is `hold-changed`: the hold's current version. */
-  readonly version?: number;
-  /** Set if the reason is `hold-changed`: the hold's current total. */
-  readonly totalMinor?: number;
-  /** Set if the reason is `hold-changed`: the hold's current total, including shipping, tax and discounts. */
-  readonly grandTotalMinor?: number;
-  /** Set if the reason is `difference-changed`: the amount that the buyer would now have to pay for the exchange. */
-  readonly differenceMinor?: number;
-  /** Set if the refusal is about shipped units: the index of the affected order line, counted from 0. */
-  readonly line?: number;
-  /**
-   * Set if the reason is `return-ambiguous`: how many of the order line's units were shipped (`fulfilled`), and how
-   * many were not (`unfulfilled`).
-   */
-  readonly fulfilled?: number;
-  readonly unfulfilled?: number;
-  /** The name of the sale that caused the refusal. */
-  readonly sale?: string;
-  /**
-   * Set if the reason is `not-admitted`. It says why the waiting room did not let the buyer in: `no-ticket`,
-   * `other-customer`, `waiting`, `missed` or `used`.
-   */
-  readonly why?: string;
-  /**
-   * Set if the reason is `refund-due`, which means that a payment arrived after its hold had ended. It says why the
-   * hold's units could not be reserved again.
-   */
-  readonly cause?: string;
-  /** Set if the reason is `buyer-limit`: which of the per-buyer limits was reached (`units`, `seconds` or `items`). */
-  readonly limit?: string;
-  /** Set if the reason is `buyer-limit`: the time until the limit resets. */
-  readonly retryAfterMs?: number;
-}
-
-/** The fields that the result of every write request has. */
-export interface Concluded {
-  /** The `Idempotency-Key` with which the request was sent. */
-  readonly key: string;
-  readonly facts: ReplyFacts;
-}
-
 export interface Placed {
   readonly kind: "placed";
   readonly order: Order;
@@ -292,36 +192,25 @@ export interface Placed {
 
 export type OrderResult = (Placed | Refused) & Concluded;
 
-export type BatchResult = (
-  | { readonly kind: "batch"; readonly results: readonly (Placed | Refused)[] }
-  | Refused
-) &
-  Concluded;
+export type BatchResult = WriteResult<"batch", { results: readonly (Placed | Refused)[] }>;
 
 /** The result of making or changing a hold: the `hold` in its new state, or a refusal. */
-export type HoldResult = ({ readonly kind: "held"; readonly hold: Hold } | Refused) & Concluded;
+export type HoldResult = WriteResult<"held", { hold: Hold }>;
 
-export type ReleaseResult = ({ readonly kind: "released"; readonly hold: Hold } | Refused) & Concluded;
+export type ReleaseResult = WriteResult<"released", { hold: Hold }>;
 
 /**
  * The result of `releaseHolds`. `released` counts the released holds. If `remaining` is above 0, call again with a new
  * idempotency key.
  */
-export type ReleaseManyResult = (
-  | { readonly kind: "released"; readonly released: number; readonly remaining: number }
-  | Refused
-) &
-  Concluded;
+export type ReleaseManyResult = WriteResult<"released", { released: number; remaining: number }>;
 
 /** The result of changing a product: the `product` in its new state, or a refusal. */
-export type ProductChangeResult = ({ readonly kind: "changed"; readonly product: Product } | Refused) &
-  Concluded;
+export type ProductChangeResult = WriteResult<"changed", { product: Product }>;
 
-export type LocationResult = ({ readonly kind: "added"; readonly location: StockLocation } | Refused) &
-  Concluded;
+export type LocationResult = WriteResult<"added", { location: StockLocation }>;
 
-export type TransferResult = ({ readonly kind: "transferred"; readonly transfer: Transfer } | Refused) &
-  Concluded;
+export type TransferResult = WriteResult<"transferred", { transfer: Transfer }>;
 
 export interface DryRun {
   /** Change nothing, and return the order as it would be. */
@@ -334,13 +223,13 @@ export type Cancellation = Pick<
 >;
 
 /** The result of cancelling an order: the cancelled `order`, or a refusal. */
-export type CancelResult = ({ readonly kind: "cancelled"; readonly order: Order } | Refused) & Concluded;
+export type CancelResult = WriteResult<"cancelled", { order: Order }>;
 
 /** A request to record that units of an order were returned. */
 export type ReturnWish = Api["NewReturn"] & DryRun;
 
 /** The result of a return: the `order` after the return, or a refusal. */
-export type ReturnResult = ({ readonly kind: "returned"; readonly order: Order } | Refused) & Concluded;
+export type ReturnResult = WriteResult<"returned", { order: Order }>;
 
 export type NewWebhook = Pick<Api["Webhook"], "url" | "types" | "excludeTypes" | "concurrency">;
 
@@ -357,13 +246,9 @@ export interface Webhook
 }
 
 /** The result of `addWebhook` and `rotateWebhook`. */
-export type WebhookSecretResult = (
-  | { readonly kind: "changed"; readonly webhook: Webhook & { readonly secret: string } }
-  | Refused
-) &
-  Concluded;
+export type WebhookSecretResult = WriteResult<"changed", { webhook: Webhook & { secret: string } }>;
 
-export type WebhookResult = ({ readonly kind: "changed"; readonly webhook: Webhook } | Refused) & Concluded;
+export type WebhookResult = WriteResult<"changed", { webhook: Webhook }>;
 
 /** An API key, with which a program calls the market. */
 export type ApiKey = Api["Key"];
@@ -377,14 +262,10 @@ export type NewApiKey = Api["NewKey"];
  * The result of `addKey`. It is the only result that contains the API key's `secret`. Its field `key` is not the API
  * key, but the request's `Idempotency-Key`, as in every other result.
  */
-export type NewApiKeyResult = (
-  | { readonly kind: "added"; readonly apiKey: ApiKey; readonly secret: string }
-  | Refused
-) &
-  Concluded;
+export type NewApiKeyResult = WriteResult<"added", { apiKey: ApiKey; secret: string }>;
 
 /** The result of changing an API key: the `apiKey` in its new state, or a refusal. */
-export type ApiKeyResult = ({ readonly kind: "changed"; readonly apiKey: ApiKey } | Refused) & Concluded;
+export type ApiKeyResult = WriteResult<"changed", { apiKey: ApiKey }>;
 
 /** The market's access mode, and its limits for buyers and anonymous callers. */
 export type Access = Api["Access"];
@@ -393,7 +274,7 @@ export type Access = Api["Access"];
 export type AccessChange = Api["AccessChange"];
 
 /** The result of changing the access settings: the new settings, or a refusal. */
-export type AccessResult = ({ readonly kind: "changed"; readonly access: Access } | Refused) & Concluded;
+export type AccessResult = WriteResult<"changed", { access: Access }>;
 
 /** Who made a change: an API key, or a buyer whose token that API key has signed. */
 export type Actor = ParsedReply<Api["Actor"]>;
@@ -470,131 +351,56 @@ export type ImportResult = ((Imported & { readonly kind: "imported" }) | Refused
  * The result of erasing a customer. `orders` counts the orders from which the customer was erased. `unshipped` lists
  * the numbers of those orders that still have units to ship, if there are any.
  */
-export type ForgetResult = (
-  | { readonly kind: "forgotten"; readonly orders: number; readonly unshipped?: readonly number[] }
-  | Refused
-) &
-  Concluded;
+export type ForgetResult = WriteResult<"forgotten", { orders: number; unshipped?: readonly number[] }>;
 
 /** The result of adding or changing an item: the `item` in its new state, or a refusal. */
-export type ItemChangeResult = ({ readonly kind: "changed"; readonly item: Item } | Refused) & Concluded;
+export type ItemChangeResult = WriteResult<"changed", { item: Item }>;
 
-export type ItemResult =
-  | { readonly kind: "found"; readonly item: Item; readonly facts: ReplyFacts }
-  | { readonly kind: "missing"; readonly facts: ReplyFacts };
+export type ItemResult = LookupResult<{ item: Item }>;
 
-export type OrderQueryResult =
-  | { readonly kind: "found"; readonly order: Order; readonly facts: ReplyFacts }
-  | { readonly kind: "missing"; readonly facts: ReplyFacts };
+export type OrderQueryResult = LookupResult<{ order: Order }>;
 
 /** `changes` lists the order's creation and all its later changes, oldest first. */
-export type OrderHistoryResult =
-  | { readonly kind: "found"; readonly changes: readonly Change[]; readonly facts: ReplyFacts }
-  | { readonly kind: "missing"; readonly facts: ReplyFacts };
+export type OrderHistoryResult = LookupResult<{ changes: readonly Change[] }>;
 
-export type HoldQueryResult =
-  | { readonly kind: "found"; readonly hold: Hold; readonly facts: ReplyFacts }
-  | { readonly kind: "missing"; readonly facts: ReplyFacts };
+export type HoldQueryResult = LookupResult<{ hold: Hold }>;
 
-export type ProductResult =
-  | { readonly kind: "found"; readonly product: Product; readonly facts: ReplyFacts }
-  | { readonly kind: "missing"; readonly facts: ReplyFacts };
+export type ProductResult = LookupResult<{ product: Product }>;
+
+/** The query parameters that say how a table is exported (docs/office/reports.md). */
+type TableFormat = "decimal" | "timeZone" | "raw";
+
+/** The query parameters that choose what a table of orders lists. */
+type OrderTable = "payments" | "breakdown" | "shipping" | "location" | "revenue";
+
+/** The query parameters that select no rows. The client sets the last three itself. */
+type NoFilter = TableFormat | "format" | "consistency" | "atLeast";
 
 /** The filters and the sort order for listing items. */
-export interface ItemFilter {
-  readonly topic?: string;
-  /** Selects only the variants of this product. */
-  readonly product?: string;
-  /** Text that the name or title must contain. */
-  readonly q?: string;
-  /** Search for `q` in the sku too. */
-  readonly searchSkus?: boolean;
-  /** Find the items that have all words of `q`, in any order. */
-  readonly searchWords?: boolean;
-  /** `stock` sorts by lowest stock first, and `sales` by highest sales first. The default is `id`. */
-  readonly sort?: "id" | "name" | "stock" | "sales";
-  /** Selects only items with at most this many units available. */
-  readonly maxQuantity?: number;
+export interface ItemFilter
+  extends Omit<Api["ItemsQuery"], NoFilter | "countSheet" | "sku" | "retired" | "after"> {
   /** Selects retired items instead of active items. */
   readonly retired?: boolean;
-  /** The size of a page, from 1 to 1,000; default 100. */
-  readonly limit?: number;
 }
 
 /** The filters for listing orders. */
-export interface OrderFilter {
-  /** Selects only orders of the item with this name. */
-  readonly name?: string;
-  /** Selects orders of the item with this name, and orders of bundles that contain it. Requires the scope `read`. */
-  readonly uses?: string;
-  /**
-   * Finds orders whose shipping may have been overlooked. It selects only orders that still have units of the item
-   * named in `uses`, sold while that item was not marked as requiring shipping.
-   */
-  readonly shippingMissed?: boolean;
-  readonly customer?: string;
-  readonly reference?: string;
-  /** Selects only orders with a higher number. */
-  readonly after?: number;
+export interface OrderFilter extends Omit<Api["OrdersQuery"], NoFilter | OrderTable | "before"> {
   /** Selects only orders with a lower number. Pass a page's `next` to get the following page. */
   readonly before?: number | string;
-  /** Selects only orders from this time on, such as `2027-03-01T09:00:00Z`. */
-  readonly since?: string;
-  /** Selects only orders before this time. */
-  readonly until?: string;
-  readonly status?: "filled" | "cancelled";
-  /** Selects only orders with `owedMinor`. */
-  readonly owed?: boolean;
-  /** Selects orders by shipping status: `unfulfilled`, `partial` or `fulfilled`, or several, separated by commas. */
-  readonly fulfillment?: string;
-  /**
-   * Text to search for in an order's customer, reference, item names, metadata or tracking. A page of results may be
-   * empty and still have a `next`.
-   */
-  readonly q?: string;
-  readonly limit?: number;
 }
 
 /** Selects a table of orders, and says how it is written (docs/office/reports.md). */
-export interface OrderExport extends Omit<OrderFilter, "limit"> {
-  /** Lists payments and refunds instead of order lines. `breakdown` splits them into parts or taxes. */
-  readonly payments?: boolean;
-  readonly breakdown?: "parts" | "taxes";
-  /** Lists the lines that are still to ship. */
-  readonly shipping?: boolean;
-  readonly revenue?: boolean;
-  /** The IANA name of the zone in which times are written. The default is UTC. */
-  readonly timeZone?: string;
-  /** With `comma`, semicolons separate the cells. */
-  readonly decimal?: "comma" | "point";
-  /** Writes texts as typed, for label programs. A spreadsheet would run the formulas in such a file. */
-  readonly raw?: boolean;
-}
+export interface OrderExport
+  extends Omit<OrderFilter, "limit">,
+    Pick<Api["OrdersQuery"], OrderTable | TableFormat> {}
 
 /** The filters for listing active holds. */
-export interface HoldFilter {
-  readonly customer?: string;
-  /** Selects only holds with units of the item with this name, including holds of bundles that contain it. */
-  readonly name?: string;
-  /** The size of a page, from 1 to 1,000; default 100. */
-  readonly limit?: number;
-}
+export interface HoldFilter extends Omit<Api["HoldsQuery"], "after"> {}
 
 /** The filters for reading the change feed. */
-export interface ChangeFilter {
+export interface ChangeFilter extends Pick<Api["ChangesQuery"], "name" | "prices" | "limit" | "wait"> {
   /** Selects only changes after this log position. Pass a page's `next` to get the following page. */
   readonly after?: number | string;
-  /** Selects only changes that moved this item's own stock. For a bundle, see the page's `stockDependsOn`. */
-  readonly name?: string;
-  /** With `name`: selects the changes of the item's price too, or only those. */
-  readonly prices?: "include" | "only";
-  /** The size of a page, from 1 to 1,000; default 100. */
-  readonly limit?: number;
-  /**
-   * If the feed has no matching changes yet, the service waits up to this many seconds for one (a long poll). At most
-   * 30.
-   */
-  readonly wait?: number;
 }
 
 export interface Page {
@@ -626,74 +432,27 @@ export interface StockMovement extends Omit<Api["StockMovement"], "held"> {
   readonly held: number;
 }
 
-/** One event in the market's change feed. */
-export type Change = {
-  /** A stable id, by which a program recognises a change that it has already read. */
-  readonly id: string;
-  /** The position in the log. One request can cause several changes, all at the same position. */
-  readonly position: number;
-  readonly at: string;
+/** The fields of a change that the client returns in its own types. */
+interface ParsedChangeFields {
+  readonly item: Item;
+  readonly order: Order;
+  readonly hold: Hold;
+  readonly sale: Sale;
+  readonly by: Actor;
   readonly stock: readonly StockMovement[];
-  /** Absent if an anonymous caller or the market itself made the change. */
-  readonly by?: Actor;
-  readonly note?: string;
-  /** How the change's money moved outside the payment provider, if its request said so. */
-  readonly movement?: Api["MovementDetails"];
-} & (
-  | { readonly kind: "order-placed" | "order-cancelled"; readonly order: Order }
-  | OrderEvent
-  | { readonly kind: "change-carried"; readonly original: ChangeReappliedByRestore }
-  | {
-      readonly kind: "units-returned";
-      readonly returned: ReturnEvent;
-    }
-  /** `item` shows the state after the change. `counted` is set if the change was a stocktake. */
-  | {
-      readonly kind: "item-added" | "item-changed";
-      readonly item: Item;
-      readonly counted?: boolean;
-      /** Set if the price changed. */
-      readonly formerPriceMinor?: number;
-    }
-  | { readonly kind: "item-restocked" | "units-written-off" | "units-rebooked" }
-  | { readonly kind: "product-changed"; readonly product: Product }
-  | { readonly kind: "location-added"; readonly location: StockLocation }
-  | { readonly kind: "units-transferred"; readonly transfer: Transfer }
-  | { readonly kind: "hold-made" | "hold-changed" | "hold-extended" | "hold-ended"; readonly hold: Hold }
-  /**
-   * `hold-offered`: units were reserved for a customer on a waiting list. `hold-retaken`: a payment arrived after its
-   * hold had ended, and the units were taken from stock again.
-   */
-  | { readonly kind: "hold-offered" | "hold-retaken"; readonly hold: Hold }
-  /** A payment came after its hold had ended, and the units could not be taken again. */
-  | { readonly kind: "refund-due"; readonly hold: Hold; readonly cause: string }
-  /** Any other payment that must be refunded. `reference` is empty if its customer was erased. */
-  | {
-      readonly kind: "payment-refused";
-      readonly hold: Hold;
-      readonly cause: string;
-      readonly reference: string;
-    }
-  | { readonly kind: "sale-changed"; readonly sale: Sale }
-  | { readonly kind: "offers-changed"; readonly offers: Api["OfferState"] }
-  | {
-      readonly kind: "waiting-list-joined" | "waiting-list-changed" | "waiting-list-left";
-      readonly entry: WaitingListEntry;
-    }
-  /**
-   * Lists the records from which the customer was erased. `orders` has order numbers, and `changes` has the log
-   * positions of the feed's changes about holds.
-   */
-  | {
-      readonly kind: "customer-erased";
-      readonly orders: readonly number[];
-      readonly changes: readonly number[];
-    }
-  | { readonly kind: "key-added" | "key-changed"; readonly key: ApiKey }
-  | { readonly kind: "access-changed"; readonly access: Access }
-  /** A kind that only later versions of this client know. */
-  | { readonly kind: "other" }
-);
+  readonly original: ParsedChange<Api["ChangeCarried"]["original"]>;
+}
+
+type ParsedChange<Reply> = {
+  readonly [Name in keyof Reply]: Name extends keyof ParsedChangeFields
+    ? ParsedChangeFields[Name]
+    : Reply[Name];
+};
+
+/** One event in the market's change feed. `other` stands for a kind that only later versions of this client know. */
+export type Change = ParsedChange<
+  Api["Change"] | (Omit<Api["UnitsRebooked"], "kind"> & { readonly kind: "other" })
+>;
 
 export interface ChangesPage {
   /** The page's changes, oldest first. */
@@ -742,65 +501,10 @@ export interface ClientCounters {
   ordersResent: number;
 }
 
-type WithOrderNumber<Event> = Omit<Event, "at" | "cancelledAt"> & { readonly number: number };
-
-/** In the feed, what was paid elsewhere has `refundMinor` 0, and its amount in `paidElsewhereMinor`. */
-type ReturnEvent = WithOrderNumber<OrderReturn> & { readonly paidElsewhereMinor?: number };
-
-/** In the feed, a refund has a `reference` exactly if it was paid elsewhere. Any other has its text in `providerReference`. */
-type RefundEvent = WithOrderNumber<Api["OrderRefund"]> & { readonly providerReference?: string };
-
-type RefundReversalEvent = WithOrderNumber<{ readonly refundId: number; readonly refundMinor: number }> &
-  Pick<ReturnEvent, "paidElsewhereMinor" | "correctedBy">;
-
-/**
- * An order change that was re-applied when the market was restored from a backup. It describes a payment or shipment
- * that the shop has already made, and must not repeat.
- */
-interface ChangeReappliedByRestore {
-  /** The log position that the change had originally, before the market was restored from a backup. */
-  readonly position: number;
-  readonly kind: string;
-  /** The order's number. */
-  readonly number: number;
-  readonly order?: Order;
-  readonly returned?: ReturnEvent;
-  readonly refund?: RefundEvent;
-  readonly reversal?: RefundReversalEvent;
-  readonly fulfillment?: WithOrderNumber<Partial<Api["Fulfillment"]>>;
-}
-
 /** The events in the change feed that concern an existing order, other than its returns and its cancellation. */
-export type OrderEvent =
-  | { readonly kind: "order-fulfilled"; readonly fulfillment: WithOrderNumber<Api["Fulfillment"]> }
-  | {
-      readonly kind: "fulfillment-cancelled";
-      readonly fulfillment: WithOrderNumber<Pick<Api["Fulfillment"], "id">>;
-    }
-  | {
-      readonly kind: "payment-changed";
-      readonly payment: {
-        readonly number: number;
-        readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
-        readonly reference?: string;
-        readonly amountMinor?: number;
-      };
-    }
-  | {
-      readonly kind: "money-moved";
-      readonly moved: WithOrderNumber<
-        Pick<Api["NewMovement"], "amountMinor" | "correction" | "formerMethod">
-      >;
-    }
-  | { readonly kind: "purchase-settled" | "payout-recorded"; readonly settled: { readonly number: number } }
-  | {
-      readonly kind: "tracking-changed";
-      readonly fulfillment: WithOrderNumber<Pick<Api["Fulfillment"], "id" | "tracking">>;
-    }
-  | { readonly kind: "order-refunded"; readonly refund: RefundEvent }
-  | { readonly kind: "refund-reversed"; readonly reversal: RefundReversalEvent }
-  /** `metadata` is the order's complete metadata after the change. */
-  | {
-      readonly kind: "order-changed";
-      readonly changed: WithOrderNumber<{ readonly metadata: Readonly<Record<string, string>> }>;
-    };
+export type OrderEvent = Extract<
+  Change,
+  OneField<"fulfillment" | "payment" | "moved" | "settled" | "refund" | "reversal" | "changed">
+>;
+
+type OneField<Name> = Name extends string ? Record<Name, unknown> : never;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { parseItem } from "../../../client/parse.ts";
-import { parseSale } from "../../../client/parse-sales.ts";
+import { parseSale } from "../../../client/parsers.generated.ts";
 import { operationalRoutes } from "../../../processes/frontend/server/operations.ts";
 import type { WorldOptions } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import { bodyWithLines, shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
