@@ -52,7 +52,7 @@ const longUnitTests = [
   /^src\/storage\/(sqlite\/(erasure-cost|indexes\/(merge-runs|order-finder)|search\/search-index)|archive\/shipping\/shipper)\./,
   /^src\/api\/(http\/pages\/next-link|routes\/(holds\/replayed-hold|orders\/refunds\/refund-laws\/refund-laws))\./,
   /^src\/processes\/(console\/live-market|supervisor\/(hosts\/host-registry|requests\/replica-changes))\./,
-  /^(src\/market\/changes\/lines-json\.|src\/ui\/console\/connection\.|test\/frozen\/shop\/)/,
+  /^(src\/ui\/console\/connection\.|test\/frozen\/shop\/)/,
   /^published\//,
   /^lab\/(check|cli|console|evaluate|lessons|playground|rehearse|shopper|sim\/market|torture)\//,
   /^scripts\/(api-types|layers|pages|test-file)\./,

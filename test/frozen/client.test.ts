@@ -27,7 +27,10 @@ const readReleasedLines = (name: string): string[] =>
 /** Each line has a module's file, and then its exports. */
 const modules = readReleasedLines("client-exports.txt").map((line) => line.split(" "));
 const parsers: Readonly<Record<string, Parser<object>>> = {
-  ...generated,
+  parseHold: generated.parseHold,
+  parsePurchase: generated.parsePurchase,
+  parseCashBookRow: generated.parseCashBookRow,
+  parseSalesReport: generated.parseSalesReport,
   parseChanges,
   parseItems,
   parseImport: generated.parseImported,

@@ -7,9 +7,9 @@
 import type { InferOutput } from "valibot";
 import type { JournalChangeKind } from "../../app/schema.ts";
 import type { holdForApi } from "../../features/holds/replies.ts";
-import type { LongDecimal } from "../../lib/json-text.ts";
 import type { AnyChange, ChangeKind, RenderedChange } from "../../market/changes/change.ts";
 import type { placedOrderForApi } from "../../market/changes/order-for-api.ts";
+import type { RawJson } from "../../market/changes/presentation.ts";
 import type { itemForApi } from "../../market/changes/shown-item.ts";
 import type { Attribution, movementForApi } from "../http/pages/render-change-page.ts";
 import type { actorReply } from "../http/schemas/actor-reply.ts";
@@ -26,7 +26,7 @@ type Primitive = string | number | boolean | null | undefined;
 /** The paths at which `Value` lacks a required field, has an undeclared one, or has another type than `Schema`. */
 type Mismatches<Value, Schema, Path extends string> = unknown extends Schema
   ? never
-  : Value extends LongDecimal
+  : Value extends RawJson
     ? Mismatches<number, Schema, Path>
     : Value extends Primitive
       ? Value extends Schema

@@ -16,7 +16,7 @@ import { metadataForApi } from "../../market/values/metadata.ts";
 import type { HoldRow } from "./tables.ts";
 import { heldUntil, holdRow, holdVersion } from "./tables.ts";
 
-/** Builds a hold as the API shows it. Serialize it with `toJson`. */
+/** Builds a hold as the API shows it. */
 export function holdForApi(hold: HoldRow, renderer: Renderer) {
   const { end, marks } = hold;
   // Spreading these fields would be slower.

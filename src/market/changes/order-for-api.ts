@@ -1,4 +1,4 @@
-/** Builds a whole order as the API shows it. Undefined fields are omitted. Serialize it with `toJson`. */
+/** Builds a whole order as the API shows it. Undefined fields are omitted. */
 
 import { currentReference } from "../money/order-payment.ts";
 import type { OrderLine } from "../tables/order-line.ts";
@@ -6,7 +6,7 @@ import type { OrderChanges, OrderHistory, OrderRow } from "../tables/rows.ts";
 import { type Presentation, priceForApi, visibleComponents } from "./presentation.ts";
 import { historyForApi, type LineUnits, lineUnitsForApi } from "./shown-order.ts";
 
-export function lineForApi(line: OrderLine, { digits, audience }: Presentation, units?: LineUnits) {
+function lineForApi(line: OrderLine, { digits, audience }: Presentation, units?: LineUnits) {
   const { id, name, quantity, priceMinor, sku, from, uses } = line;
   return {
     id,
@@ -45,8 +45,8 @@ export function basketForApi(
 }
 
 /** Whether the order has neither details nor later changes, and so none of the fields of `historyForApi`. */
-export const isPlainOrder = (order: OrderRow, changes: Partial<OrderChanges> | undefined): boolean =>
-  (order.details ?? changes?.cancellation ?? changes?.returns ?? changes?.events) === undefined;
+const isPlainOrder = (order: OrderRow, changes: Partial<OrderChanges>): boolean =>
+  (order.details ?? changes.cancellation ?? changes.returns ?? changes.events) === undefined;
 
 /** Like `Object.assign`, but skips undefined fields. Copying all that an order can have takes several times as long. */
 function assignDefined<Target extends object, Source extends object>(

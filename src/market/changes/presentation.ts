@@ -1,6 +1,5 @@
 /** What the API's form of an item, an order or a hold depends on, besides its row. */
 
-import { LongDecimal } from "../../lib/json-text.ts";
 import { formatMinorUnits } from "../values/money.ts";
 
 /**
@@ -21,9 +20,17 @@ export interface Presentation {
   isoTime(at: number): string;
 }
 
+/** A number that `JSON.stringify` writes digit by digit. */
+export interface RawJson {
+  readonly rawJSON: string;
+}
+
+/** TypeScript's library does not declare `JSON.rawJSON` yet. */
+const json = JSON as JSON & { rawJSON(text: string): RawJson };
+
 /** Converts minor units to the main unit. A double prints every decimal of up to 15 digits exactly. */
-export const priceForApi = (minor: number, digits: number): number | LongDecimal =>
-  minor < 1e15 ? minor / 10 ** digits : new LongDecimal(formatMinorUnits(minor, digits));
+export const priceForApi = (minor: number, digits: number): number | RawJson =>
+  minor < 1e15 ? minor / 10 ** digits : json.rawJSON(formatMinorUnits(minor, digits));
 
 export function visibleComponents<Use extends { readonly hidden?: true }>(
   uses: readonly Use[] | undefined,

@@ -2,13 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { anyCharacter } from "../../lib/characters.test-support.ts";
-import { toJson } from "../../lib/json-text.ts";
 import { itemId, orderNumber, position } from "../../lib/units.ts";
 import type { OrderRow } from "../tables/rows.ts";
 import { formatMinorUnits } from "../values/money.ts";
-import { orderForApi, placedOrderForApi } from "./order-for-api.ts";
-import { createRenderer } from "./renderer.ts";
-import { itemForApi } from "./shown-item.ts";
+import { placedOrderForApi } from "./order-for-api.ts";
+import { createRenderer, type Renderer } from "./renderer.ts";
 
 test("an amount in minor units is formatted as an exact decimal without trailing zeros", () => {
   const cases = [
@@ -43,9 +41,12 @@ const singleItemOrder: OrderRow = {
   at: Date.UTC(2026, 0, 2, 3, 4, 5, 6),
 };
 
+const placedJson = (renderer: Renderer, order: OrderRow): string =>
+  JSON.stringify(placedOrderForApi({ order }, renderer));
+
 test("the JSON of a single-item order repeats the item's name, quantity and price as top-level fields", () => {
   const line = { id: 1, name: "tux", quantity: 2, price: 25.99, priceMinor: 2599 };
-  assert.deepEqual(JSON.parse(createRenderer("USD").placed(singleItemOrder)), {
+  assert.deepEqual(JSON.parse(placedJson(createRenderer("USD"), singleItemOrder)), {
     number: 7,
     order_number: 7,
     transaction_number: 7,
@@ -88,7 +89,7 @@ test("retrying an order returns the original reply, even though reading the orde
     [shown.status, shown.at, shown.cancelledAt],
     ["cancelled", "2026-01-02T03:04:05.006Z", "2026-01-02T03:04:06.006Z"],
   );
-  const placed = JSON.parse(renderer.placed(singleItemOrder)) as Record<string, unknown>;
+  const placed = JSON.parse(placedJson(renderer, singleItemOrder)) as Record<string, unknown>;
   assert.deepEqual([placed.status, "cancelledAt" in placed], ["filled", false]);
 });
 
@@ -102,54 +103,24 @@ test("an item's name survives rendering as JSON and parsing, whatever characters
   );
 });
 
-const anyText = fc.string({ unit: anyCharacter });
 const anyAmount = fc.oneof(fc.nat(), fc.integer({ min: 1e14, max: 1e15 }), fc.maxSafeNat());
 const anyRenderer = fc
   .tuple(fc.nat(4), fc.constantFrom("staff", "public", "public-without-figures"))
   .map(([digits, audience]) => createRenderer("USD", digits).for(audience));
 
-test("the template of a plain order gives the same bytes as its object, also for amounts of 16 digits", () => {
-  const line = fc.record(
-    { id: fc.constant(itemId(1)), name: anyText, quantity: fc.nat(), priceMinor: anyAmount, sku: anyText },
-    { requiredKeys: ["id", "name", "quantity", "priceMinor"] },
-  );
-  const fields = fc.record(
-    {
-      side: fc.constantFrom("buy", "sell"),
-      shape: fc.constantFrom("single", "lines"),
-      lines: fc.array(line, { minLength: 1 }),
-      totalMinor: anyAmount,
-      reference: anyText,
-      customer: anyText,
-    },
-    { requiredKeys: [] },
-  );
+test("the prices of orders and items are written with all their digits, also if they have 16", () => {
   fc.assert(
-    fc.property(anyRenderer, fields, fc.constantFrom(undefined, "0f"), (renderer, drawn, secret) => {
-      const state = { order: { ...singleItemOrder, ...drawn }, cancellation: undefined };
-      assert.equal(renderer.order(state), toJson(orderForApi(state, renderer)));
-      assert.equal(renderer.placed(state.order, secret), toJson(placedOrderForApi(state, renderer, secret)));
-    }),
-  );
-});
-
-test("the template of a plain item gives the same bytes as its object", () => {
-  const fields = fc.record(
-    {
-      name: anyText,
-      title: anyText,
-      topic: anyText,
-      sku: anyText,
-      priceMinor: anyAmount,
-      held: fc.nat(),
-      sellVolume: fc.nat(),
-    },
-    { requiredKeys: ["name", "priceMinor"] },
-  );
-  fc.assert(
-    fc.property(anyRenderer, fields, (renderer, drawn) => {
-      const item = { id: itemId(1), quantity: 2, volume: 3, supplied: 9, changed: position(1), ...drawn };
-      assert.equal(renderer.item(item), toJson(itemForApi(item, renderer)));
+    fc.property(anyRenderer, anyAmount, (renderer, priceMinor) => {
+      const price = formatMinorUnits(priceMinor, renderer.digits);
+      const line = { id: itemId(1), name: "tux", quantity: 1, priceMinor };
+      const order = { ...singleItemOrder, lines: [line], totalMinor: priceMinor };
+      const amountsIn = (json: string) =>
+        Array.from(json.matchAll(/"(?:price|total)":([^,]+)/g), ([, text]) => text);
+      assert.deepEqual(amountsIn(renderer.order({ order, cancellation: undefined })), [price, price, price]);
+      assert.deepEqual(amountsIn(placedJson(renderer, order)), [price, price, price]);
+      assert.deepEqual(amountsIn(renderer.item({ ...line, volume: 3, supplied: 9, changed: position(1) })), [
+        price,
+      ]);
     }),
   );
 });

@@ -58,7 +58,7 @@ function itemDetails(item: ItemRow, audience: Audience, maxPerOrder: number | un
 }
 
 /** Whether the item has none of the fields of `itemDetails`. */
-export const isPlainItem = (item: ItemRow): boolean =>
+const isPlainItem = (item: ItemRow): boolean =>
   (item.terms ?? item.links ?? item.places ?? item.committed) === undefined;
 
 export function itemForApi(item: ItemRow, { currency, digits, audience, maxPerOrder }: Presentation) {

@@ -3,8 +3,9 @@
  * and sends it with each API request. The console uses no cookies, because a browser would also attach them to requests
  * from other sites.
  */
-import { timingSafeEqual } from "node:crypto";
+
 import type { IncomingMessage } from "node:http";
+import { isSameSignature } from "../../lib/hmac.ts";
 
 const loopbackNames: ReadonlySet<string> = new Set(["127.0.0.1", "localhost", "[::1]"]);
 
@@ -18,6 +19,5 @@ export function hasLoopbackHostAndOrigin({ headers: { host = "", origin } }: Inc
 }
 
 export function hasToken({ headers: { authorization = "" } }: IncomingMessage, token: string): boolean {
-  const [given, expected] = [Buffer.from(authorization), Buffer.from(`Bearer ${token}`)];
-  return given.length === expected.length && timingSafeEqual(given, expected);
+  return isSameSignature(authorization, `Bearer ${token}`);
 }

@@ -4,7 +4,6 @@ import { isCarried } from "../../../app/carried-changes.ts";
 import type { JournalChange } from "../../../app/schema.ts";
 import { readChangeRow, schema } from "../../../app/schema.ts";
 import { ByteReader } from "../../../lib/bytes.ts";
-import { toJson } from "../../../lib/json-text.ts";
 import type { Position } from "../../../lib/units.ts";
 import { describedMovement, findActor, type RecordedActor } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
@@ -37,7 +36,8 @@ export interface RenderedChange {
 export function renderChangePage(renderer: Renderer, { rows, next, stockDependsOn }: ChangePage): string {
   const texts = Array.from(renderChanges(renderer, rows), ({ json }) => json);
   // This field comes first, because `nextLink` expects a page to end with its rows and `next`.
-  const components = stockDependsOn === undefined ? "" : `"stockDependsOn":${toJson(stockDependsOn)},`;
+  const components =
+    stockDependsOn === undefined ? "" : `"stockDependsOn":${JSON.stringify(stockDependsOn)},`;
   return `{${components}"data":[${texts.join(",")}],"next":"${next}"}`;
 }
 
@@ -128,7 +128,7 @@ function renderChange(
       : { original: { position: origin, kind: change.kind, number, ...details } };
   const id = `${position}-${kind}-${number}${part === 0 ? "" : `-${part}`}`;
   const movement = schema.kindOfChange(change).followsStockRelease ? undefined : describedMovement(actor);
-  const json = toJson({
+  const json = JSON.stringify({
     id,
     position,
     at: renderer.isoTime(at),

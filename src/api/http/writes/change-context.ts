@@ -37,8 +37,6 @@ export interface RefusalView<R> {
 export interface ReplyView<R> {
   /** Builds the `data` field of the HTTP reply. */
   show(reply: R, context: ViewContext): object;
-  /** A faster way to the JSON of what `show` returns. */
-  json?(reply: R, context: ViewContext): string;
   /**
    * The market stores only some fields of a reply. When a repeated request gets the stored reply, this reads the
    * missing fields from a replica whose state is as recent as `freshness` requires. Calls `then` exactly once, with

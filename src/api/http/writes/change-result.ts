@@ -7,7 +7,6 @@ import type { Command, Decision, Refusal, Reply } from "../../../app/schema.ts";
 import { schema } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
-import { toJson } from "../../../lib/json-text.ts";
 import type { Position } from "../../../lib/units.ts";
 import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import type { Outcome } from "../../../market/state/reply.ts";
@@ -95,8 +94,8 @@ export function renderResult(
   fields?: object,
 ): string {
   const view = present(getReplyView(context, reply), "the view of a reply");
-  if (fields !== undefined) return toJson({ data: { ...fields, ...view.show(reply, context) } });
-  return `{"data":${view.json?.(reply, context) ?? toJson(view.show(reply, context))}}`;
+  const shown = view.show(reply, context);
+  return JSON.stringify({ data: fields === undefined ? shown : { ...fields, ...shown } });
 }
 
 /**

@@ -6,9 +6,9 @@
  * request's id, so any front-end can answer a retry. The tag is part of an HMAC with the cluster's secret, so that a
  * client cannot forge the key of another client's request.
  */
-import { hash, timingSafeEqual } from "node:crypto";
+import { hash } from "node:crypto";
 import { formatHash, type Hash128 } from "../../../lib/hash128.ts";
-import { createHmacFunction, type Hmac } from "../../../lib/hmac.ts";
+import { createHmacFunction, type Hmac, isSameSignature } from "../../../lib/hmac.ts";
 import { type OrderNumber, type SessionId, sessionId } from "../../../lib/units.ts";
 import type { ClientKeyId, RequestId } from "../../../market/values/request-id.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
@@ -117,8 +117,7 @@ export class IdempotencyKeys {
     const first = Number(match[2]);
     const count = match[3] === undefined ? undefined : Number(match[3]);
     if (!Number.isSafeInteger(session) || !Number.isSafeInteger(first + (count ?? 1))) return forgedKeyResult;
-    const isTag = (tag: string): boolean =>
-      timingSafeEqual(Buffer.from(tag), Buffer.from(match[4] as string));
+    const isTag = (tag: string): boolean => isSameSignature(tag, match[4] as string);
     const issued = { kind: "issued", session: sessionId(session), first, count } as const;
     if (count === undefined) return isTag(this.#computeTag(session, first)) ? issued : forgedKeyResult;
     const isWhole = content !== "single" && isTag(this.#computeBatchTag(session, first, count, content));

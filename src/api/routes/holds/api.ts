@@ -3,7 +3,6 @@
 import { holdForApi } from "../../../features/holds/replies.ts";
 import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
-import { toJson } from "../../../lib/json-text.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { respondPage } from "../../http/pages/next-link.ts";
@@ -72,7 +71,7 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
         else
           respondData(
             http,
-            toJson(holdForApi(found, context.renderer.for(callerAudience(http.caller)))),
+            JSON.stringify(holdForApi(found, context.renderer.for(callerAudience(http.caller)))),
             headers,
           );
       };
@@ -98,7 +97,7 @@ function listHolds({ context, http, query }: Call<undefined, ValuesOf<typeof hol
       rows,
       more,
       limit,
-      (hold) => toJson(holdForApi(hold, context.renderer.for(callerAudience(http.caller)))),
+      (hold) => JSON.stringify(holdForApi(hold, context.renderer.for(callerAudience(http.caller)))),
       ({ position }) => position,
     );
   const holds = {

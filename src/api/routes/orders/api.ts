@@ -185,7 +185,6 @@ export const api = featureApi({
   replies: {
     placed: {
       show: (state, context) => placedOrderForApi(state, context.renderer, secretOf(state.order, context)),
-      json: (state, context) => context.renderer.placed(state.order, secretOf(state.order, context), state),
     },
     cancelled: {
       show: ({ order, position, at }, context) =>

@@ -11,7 +11,6 @@ import { offerSecondsByDefault, waitingListSettings } from "../../../features/wa
 import { rankOf, waitingListLimits } from "../../../features/waiting-lists/tables.ts";
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import { formatHash } from "../../../lib/hash128.ts";
-import { toJson } from "../../../lib/json-text.ts";
 import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { featureApi } from "../../http/feature-api.ts";
@@ -242,7 +241,7 @@ const routes: readonly Route<HoldLimits>[] = [
             return JSON.stringify(entryForApi(waiting.entry, "waiting", waiting.place));
           if (offer === undefined || !isVisibleToCaller(http, offer))
             return refusalToProblem(context, { reason: "entry-not-found" });
-          return toJson({
+          return JSON.stringify({
             id: formatHash(hold),
             status: "offered",
             hold: holdForApi(offer, context.renderer.for(callerAudience(http.caller))),

@@ -19,7 +19,7 @@ import { equalHash } from "../../../lib/hash128.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { pauseBeforeOpening, pauseInQueue } from "./pauses.ts";
 import { type Presence, PresenceTable } from "./presence-table.ts";
-import { createLotteryDraw, deriveSaleSeed, issueTicket, type Ticket } from "./ticket.ts";
+import { deriveSaleSeed, drawLot, issueTicket, type Ticket } from "./ticket.ts";
 
 /**
  * A buyer counts as having left the queue once their poll is late by this many seconds plus half their polling
@@ -61,7 +61,7 @@ export class WaitingRoom {
   /** When `view` was requested from the leader. Its data is no older than that. */
   #viewRequestedAtMs: number;
   readonly #signingKeys: RouteContext["idempotencyKeys"];
-  readonly #drawLot: (customer: string) => number;
+  readonly #seed: string;
   /**
    * The market's time minus this process's monotonic clock. The market's time, as the leader reports it, lags by up to
    * a tick (about a second). So the highest offset seen is the most accurate.
@@ -77,7 +77,7 @@ export class WaitingRoom {
 
   constructor(keys: RouteContext["idempotencyKeys"], view: SaleView, nowMs: number) {
     this.#signingKeys = keys;
-    this.#drawLot = createLotteryDraw(deriveSaleSeed(keys, view.sale.nonce));
+    this.#seed = deriveSaleSeed(keys, view.sale.nonce);
     this.view = view;
     this.leaderHeardAtMs = nowMs;
     this.#viewRequestedAtMs = nowMs;
@@ -117,7 +117,7 @@ export class WaitingRoom {
     const { sale, ticks, available, held, census } = this.view;
     const time = nowMs + this.#clockOffsetMs;
     const threshold = admissionThresholdOf(sale);
-    const lot = this.#drawLot(customer);
+    const lot = drawLot(this.#seed, customer);
     // Until the sale opens, every buyer enters the lottery for places, even one whose ticket is dated after the
     // opening. Such a ticket was issued by a front-end that did not yet know that the opening had been postponed.
     const isEarly = time < sale.opensAt && threshold === 0;

@@ -50,15 +50,9 @@ export const deriveSaleSeed = (keys: SecretSource, nonce: Hash128): string =>
 
 export const hashOfSeed = (seed: string): string => hash("sha256", seed);
 
-/**
- * Returns a function that computes a customer's lot (lottery number). The name must be normalised with `customerKey`.
- */
-export function createLotteryDraw(seed: string): (customer: string) => number {
-  const hmac = createHmacFunction(seed);
-  return (customer) => Number.parseInt(hmac(customer).slice(0, lotteryHexDigits), 16);
-}
-
-export const drawLot = (seed: string, customer: string): number => createLotteryDraw(seed)(customer);
+/** Computes a customer's lot (lottery number). The name must be normalised with `customerKey`. */
+export const drawLot = (seed: string, customer: string): number =>
+  Number.parseInt(createHmacFunction(seed)(customer).slice(0, lotteryHexDigits), 16);
 
 const signTicketText = (keys: SecretSource, text: string): string =>
   keys.secretFor(`ticket:${text}`).toString("base64url", 0, signatureBytes);

@@ -76,6 +76,10 @@ describe("parsing the body of an order", () => {
       ],
       [{ ...tux, maxPriceMinor: "5" }, /^maxPriceMinor must be an integer from 0/],
       [{ ...tux, minPriceMinor: 1 }, /^minPriceMinor does not apply to orders of type "buy"/],
+      ...Object.entries({ ticket: "t", from: ["A"], split: true, adjustments: [], paid: "unpaid" }).map(
+        ([name, value]) =>
+          [{ ...tux, type: "sell", [name]: value }, new RegExp(`^"${name}" does not apply`)] as const,
+      ),
       [{ ...tux, type: "sell", maxPriceMinor: 1 }, /not apply to orders of type "sell"; use minPrice/],
       [{ lines: [lineById], maxPriceMinor: 1 }, /maxPriceMinor cannot be combined with lines/],
       [{ lines: [{ ...lineById, price: 1 }] }, /"price" is not a field of lines\[0\]/],

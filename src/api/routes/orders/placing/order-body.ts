@@ -75,6 +75,16 @@ export const orderFields = {
 
 export const amountFields = { adjustments: optionalOrNull(adjustmentsField) };
 
+/** The fields that an order of type `sell` cannot have. The reader refuses them, and the schema of such an order lacks them. */
+const buyOnlyFields = { ...purchaseFields, ...amountFields, ...paidAtOnceFields };
+const buyOnlyNames = Object.keys(buyOnlyFields) as readonly (keyof typeof buyOnlyFields)[];
+
+const newOrderFields = { ...orderFields, ...buyOnlyFields };
+
+/** The fields that can name the item of a line, and of an order without lines. Exactly one of them must be given. */
+const lineItemNames = ["name", "id", "sku"] as const satisfies readonly (keyof typeof lineFields)[];
+const singleItemNames = ["name", "sku"] as const satisfies readonly (keyof typeof orderFields)[];
+
 type LineBody = ValuesOf<typeof lineFields>;
 
 /**
@@ -104,8 +114,12 @@ function readLine(line: LineBody, side: Side, path: () => string): LineRequest |
     : { item, quantity: line.quantity, limitMinor };
 }
 
+function countGiven(line: LineBody, names: readonly (keyof LineBody)[]): number {
+  return names.reduce((count, name) => count + Number(line[name] !== undefined), 0);
+}
+
 function readSingleItemLine(body: LineBody, side: Side): readonly LineRequest[] | Invalid {
-  if (body.name !== undefined && body.sku !== undefined)
+  if (countGiven(body, singleItemNames) > 1)
     return invalid("an order can have either name or sku, not both; leave one of them out");
   const line = readLine(body, side, () => "");
   return line instanceof Invalid ? line : [line];
@@ -125,8 +139,7 @@ export function readLines(
     return invalid(`${limit} cannot be combined with lines; put it into the line that it is for`);
   const read: LineRequest[] = [];
   for (const [i, given] of lines.entries()) {
-    const names =
-      Number(given.name !== undefined) + Number(given.id !== undefined) + Number(given.sku !== undefined);
+    const names = countGiven(given, lineItemNames);
     if (names !== 1)
       return invalid(
         `lines[${i}] must have one of name, id and sku; ${names === 0 ? "it has none" : "it has more than one"}`,
@@ -138,13 +151,13 @@ export function readLines(
   return read;
 }
 
-/** Validates the combination of an order's fields. `orderSchemas` publishes the same rules as JSON Schema. */
-export function readOrder(
-  body: ValuesOf<typeof orderFields & typeof amountFields>,
-): WithTicket<OrderRequest> | Invalid {
+/** Validates the combination of an order's fields. */
+export function readOrder(body: ValuesOf<typeof newOrderFields>): WithTicket<OrderRequest> | Invalid {
   const side = body.type ?? "buy";
   const lines = body.lines === undefined ? readSingleItemLine(body, side) : readLines(body, body.lines, side);
   if (lines instanceof Invalid) return lines;
+  const extra = side === "sell" && buyOnlyNames.find((name) => body[name] !== undefined);
+  if (extra) return invalid(`"${extra}" does not apply to orders of type "sell"; leave it out`);
   // Optional fields are assigned to this object in place, because copying it would take longer than all the validation.
   const order: Mutable<WithTicket<OrderRequest>> = {
     side,
@@ -154,23 +167,15 @@ export function readOrder(
   if (body.reference !== undefined) order.reference = body.reference;
   if (body.customer !== undefined) order.customer = body.customer;
   if (body.metadata !== undefined) order.metadata = body.metadata;
-  if (body.adjustments !== undefined) {
-    if (side === "sell") return invalid('adjustments do not apply to orders of type "sell"; leave them out');
-    if (body.adjustments.length > 0) order.adjustments = body.adjustments;
-  }
-  if (body.ticket !== undefined) {
-    if (side === "sell") return invalid('ticket does not apply to orders of type "sell"; leave it out');
-    order.ticket = body.ticket;
-  }
+  if (body.adjustments?.length) order.adjustments = body.adjustments;
+  if (body.ticket !== undefined) order.ticket = body.ticket;
   const { from, split } = body;
-  if (from === undefined && split === undefined) return order;
-  if (side === "sell")
-    return invalid('"from" and "split" do not apply to orders of type "sell"; leave them out');
-  if (from !== undefined || !split) order.sourcing = { isWhole: split === false, ...(from && { from }) };
+  if (from !== undefined || split === false)
+    order.sourcing = { isWhole: split === false, ...(from && { from }) };
   return order;
 }
 
-function itemReferenceFields(side: Side, name: keyof typeof itemIdentifierFields): Entries {
+function itemReferenceFields(side: Side, name: (typeof lineItemNames)[number]): Entries {
   const limit = describe(
     side === "buy"
       ? "The highest price per unit that the buyer accepts."
@@ -184,7 +189,7 @@ function itemReferenceFields(side: Side, name: keyof typeof itemIdentifierFields
 export function linesSchema(side: Side): Reader {
   const line = rawJsonSchema({
     title: side === "buy" ? "LineToBuy" : "LineToSell",
-    oneOf: (["name", "id", "sku"] as const).map((name) => object("a line", itemReferenceFields(side, name))),
+    oneOf: lineItemNames.map((name) => object("a line", itemReferenceFields(side, name))),
   });
   return list("lines", line, linesPerOrder);
 }
@@ -202,8 +207,7 @@ export function orderSchemas(side: Side, more: Entries = {}): readonly Reader[] 
       : { type: describe(selling, oneOfWords(side)) };
   const common = { ...ofSide, ...orderTextFields, ...more };
   const forms = [
-    itemReferenceFields(side, "name"),
-    itemReferenceFields(side, "sku"),
+    ...singleItemNames.map((name) => itemReferenceFields(side, name)),
     {
       lines: describe(
         "The items of an order with several lines. Each line has its own quantity, and may have its own price limit.",
@@ -214,23 +218,19 @@ export function orderSchemas(side: Side, more: Entries = {}): readonly Reader[] 
   return forms.map((form) => object("an order", { ...form, ...common }));
 }
 
-const newOrderFields = { ...orderFields, ...amountFields, ...paidAtOnceFields };
-
 export type NewOrder = WithTicket<OrderRequest> &
   StaffEntries & { readonly paidElsewhere?: true; readonly unpaid?: true };
 
 function readNewOrder(body: ValuesOf<typeof newOrderFields>): NewOrder | Invalid {
   const order = readOrder(body);
   if (order instanceof Invalid || (body.paid ?? body.movement) === undefined) return order;
-  if (order.side === "sell")
-    return invalid('"paid" and "movement" do not apply to orders of type "sell"; leave them out');
   const payment = readPaidAtOnce(body);
   return payment instanceof Invalid ? payment : { ...order, ...payment, movement: body.movement };
 }
 
 export const orderBody = publishAs(convert(object("an order", newOrderFields), readNewOrder), {
   title: "NewOrder",
-  oneOf: [...orderSchemas("buy", { ...amountFields, ...paidAtOnceFields }), ...orderSchemas("sell")],
+  oneOf: [...orderSchemas("buy", buyOnlyFields), ...orderSchemas("sell")],
   not: { anyOf: contradictoryPaymentSchemas.slice(0, 2) },
 });
 

@@ -8,7 +8,7 @@
  * same one, and nothing is stored.
  */
 
-import { timingSafeEqual } from "node:crypto";
+import { isSameSignature } from "../../../../lib/hmac.ts";
 import type { OrderNumber } from "../../../../lib/units.ts";
 import { withErasedEvents, withoutCustomer } from "../../../../market/changes/erased-rows.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
@@ -55,8 +55,5 @@ export function maySeeCustomer(
   if (secret !== undefined && !/^[0-9a-f]{32}$/.test(secret)) return malformedSecretProblem;
   if (caller.lacks({ ...allowOperators("read", "checkout"), buyers: true }) === undefined) return true;
   if (secret === undefined) return false;
-  return (
-    timingSafeEqual(Buffer.from(secret), Buffer.from(idempotencyKeys.orderSecret(number))) ||
-    wrongSecretProblem
-  );
+  return isSameSignature(secret, idempotencyKeys.orderSecret(number)) || wrongSecretProblem;
 }
