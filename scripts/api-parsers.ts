@@ -57,6 +57,7 @@ const overridesByReplySchema: Readonly<Record<string, ClientOverrides>> = {
     defaults: { held: 0, volume: 0, retired: false },
   },
   OrderLine: { omitted: ["price"] },
+  HoldLine: { omitted: ["price"] },
   Order: {
     omitted: [...redundantFields, "order_number", "type"],
     alwaysPresent: ["reference", "customer", "cancelledAt"],

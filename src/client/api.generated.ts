@@ -564,7 +564,7 @@ export interface components {
             readonly status: "active" | "confirmed" | "released" | "expired";
             /** @description Starts at 1, and increases whenever the lines change. */
             readonly version: number;
-            readonly lines: readonly components["schemas"]["OrderLine"][];
+            readonly lines: readonly components["schemas"]["HoldLine"][];
             /** @description The goods' total in the currency's main unit, such as euros. */
             readonly total: number;
             /** @description The goods' total in the currency's smallest unit, such as cents. */
@@ -1350,7 +1350,7 @@ export interface components {
                 readonly id: number;
                 readonly name: string;
                 readonly quantity: number;
-                /** @description The sku that the item had when it was sold, if any. It is absent in holds, and in orders placed before rules version 13. */
+                /** @description The sku that the item had when it was sold, if any. It is absent in orders placed before rules version 13. */
                 readonly sku?: string;
                 readonly unfulfilled?: number;
                 readonly fulfilled?: number;
@@ -1362,7 +1362,7 @@ export interface components {
                 readonly name: string;
                 readonly quantity: number;
                 readonly location: string;
-                /** @description The sku that the item had when it was sold, if any. It is absent in holds, and in orders placed before rules version 13. */
+                /** @description The sku that the item had when it was sold, if any. It is absent in orders placed before rules version 13. */
                 readonly sku?: string;
             }[];
             /** @description True if the order's whole payment has been refunded. */
@@ -1391,7 +1391,7 @@ export interface components {
                     readonly name: string;
                     readonly quantity: number;
                     readonly location: string;
-                    /** @description The sku that the item had when it was sold, if any. It is absent in holds, and in orders placed before rules version 13. */
+                    /** @description The sku that the item had when it was sold, if any. It is absent in orders placed before rules version 13. */
                     readonly sku?: string;
                 }[];
             };
@@ -1859,7 +1859,7 @@ export interface components {
             readonly quantity: number;
             readonly price: number;
             readonly priceMinor: number;
-            /** @description The sku that the item had when it was sold, if any. It is absent in holds, and in orders placed before rules version 13. */
+            /** @description The sku that the item had when it was sold, if any. It is absent in orders placed before rules version 13. */
             readonly sku?: string;
             /** @description The locations that supply the line's units. If the field is absent, all units come from the location `default`. The list is empty for a bundle without a stock of its own. */
             readonly from?: readonly components["schemas"]["LineSource"][];
@@ -1868,7 +1868,7 @@ export interface components {
                 readonly id: number;
                 readonly name: string;
                 readonly units: number;
-                /** @description The sku that the item had when it was sold, if any. It is absent in holds, and in orders placed before rules version 13. */
+                /** @description The sku that the item had when it was sold, if any. It is absent in orders placed before rules version 13. */
                 readonly sku?: string;
                 /** @description The locations that supply the line's units. If the field is absent, all units come from the location `default`. The list is empty for a bundle without a stock of its own. */
                 readonly from?: readonly components["schemas"]["LineSource"][];
@@ -2033,6 +2033,23 @@ export interface components {
             readonly quantity: number;
             /** @description In an order of type `sell`, in which the customer sells units to the market: the lowest price per unit that the customer accepts. */
             readonly minPriceMinor?: number;
+        };
+        readonly HoldLine: {
+            readonly id: number;
+            readonly name: string;
+            readonly quantity: number;
+            readonly price: number;
+            readonly priceMinor: number;
+            /** @description The locations that supply the line's units. If the field is absent, all units come from the location `default`. The list is empty for a bundle without a stock of its own. */
+            readonly from?: readonly components["schemas"]["LineSource"][];
+            /** @description If the line's item is a bundle, this field lists the components that the buyer gets. */
+            readonly uses?: readonly {
+                readonly id: number;
+                readonly name: string;
+                readonly units: number;
+                /** @description The locations that supply the line's units. If the field is absent, all units come from the location `default`. The list is empty for a bundle without a stock of its own. */
+                readonly from?: readonly components["schemas"]["LineSource"][];
+            }[];
         };
         readonly FailingChange: {
             /** @description The change's id. */

@@ -125,6 +125,36 @@ export function parseOrderLine(value: unknown) {
   };
 }
 
+export const optionalOfHoldLine_uses = {
+  from: f.each(f.nested(parseLineSource)),
+};
+
+export function parseHoldLine_uses(value: unknown) {
+  const from = f.fields(value, "HoldLine.uses");
+  return {
+    id: f.integer(from, "id"),
+    name: f.text(from, "name"),
+    units: f.integer(from, "units"),
+    ...f.optionalFields(from, optionalOfHoldLine_uses),
+  };
+}
+
+export const optionalOfHoldLine = {
+  from: f.each(f.nested(parseLineSource)),
+  uses: f.each(f.nested(parseHoldLine_uses)),
+};
+
+export function parseHoldLine(value: unknown) {
+  const from = f.fields(value, "HoldLine");
+  return {
+    id: f.integer(from, "id"),
+    name: f.text(from, "name"),
+    quantity: f.integer(from, "quantity"),
+    priceMinor: f.integer(from, "priceMinor"),
+    ...f.optionalFields(from, optionalOfHoldLine),
+  };
+}
+
 export const optionalOfAdjustment = {
   label: f.text,
   line: f.integer,
@@ -365,7 +395,7 @@ export function parseHold(value: unknown) {
     id: f.text(from, "id"),
     status: f.word<"active" | "confirmed" | "released" | "expired">(from, "status"),
     version: f.integer(from, "version"),
-    lines: f.each(f.nested(parseOrderLine))(from, "lines"),
+    lines: f.each(f.nested(parseHoldLine))(from, "lines"),
     totalMinor: f.integer(from, "totalMinor"),
     currency: f.text(from, "currency"),
     at: f.text(from, "at"),

@@ -40,6 +40,9 @@ export interface Item
 
 export interface OrderLine extends Omit<Api["OrderLine"], "price"> {}
 
+/** It has no `sku`. A line gets that when it is sold. */
+export interface HoldLine extends Omit<Api["HoldLine"], "price"> {}
+
 export interface OrderReturn extends Readonly<Api["OrderReturn"]> {}
 
 /** The fields of an order that the client omits if the reply does. */
@@ -76,7 +79,7 @@ export interface Hold
   > {
   /** `active`, `confirmed`, `released` or `expired`. */
   readonly status: string;
-  readonly lines: readonly OrderLine[];
+  readonly lines: readonly HoldLine[];
 }
 
 /** A sale with a waiting room. */

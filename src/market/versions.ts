@@ -136,6 +136,7 @@ export const surrendersSince = 15;
  * - A confirmation keeps its payment, and one with a wrong grand total can be corrected.
  * - A refund with a reference must say how it is paid, and the exchange of a taxed order must have adjustments.
  * - An import is refused if a value that it would overwrite has changed since it was planned.
+ * - A refusal says if what a bundle lacks is its own stock.
  * - An edit cannot make a sale period end before it begins.
  * - A tax can name the goods or the whole order. An included tax that names no part is in every untaxed price.
  * - Money outside the payment provider is recorded as movements with a method, and a new order can say how it was paid.

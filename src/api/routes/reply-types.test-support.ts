@@ -61,8 +61,13 @@ type ChangeMismatches<Show> = Show extends (
     : Mismatches<Details, DeclaredDetails<Change["kind"]>, Change["kind"]>
   : "not a kind of change";
 
-/** A component's name is optional in an item's row, because it is added only when the item is read. */
-type Tolerated = `${string}item.uses.name`;
+/**
+ * A component's name is optional in an item's row, because it is added only when the item is read. Holds share the row
+ * type of an order's lines, but a line gets its sku and its units to ship only when it is sold.
+ */
+type Tolerated =
+  | `${string}item.uses.name`
+  | `${string}hold.lines.${"sku" | "uses.sku" | "fulfilled" | "unfulfilled"}`;
 
 type None<Paths extends Tolerated> = Paths;
 

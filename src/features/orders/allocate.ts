@@ -3,6 +3,7 @@
  * The demand on each item is first summed over all lines, because several lines may need the same item, directly or as
  * a component of a bundle.
  */
+
 import type { ItemId } from "../../lib/units.ts";
 import { coversBundles } from "../../market/items/bundle-terms.ts";
 import { defaultLocation, stockAt, stockByLocation } from "../../market/items/item-stock.ts";
@@ -12,6 +13,7 @@ import type { OneOf } from "../../market/state/reply.ts";
 import { findLocation, locationsTable } from "../../market/stock/locations.ts";
 import { linePartsOf, type OrderLine, type UnitsFromLocation } from "../../market/tables/order-line.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
+import { safeDefaultsSince } from "../../market/versions.ts";
 import type { ExistingUnits } from "./check-terms-of-sale.ts";
 import type { Sourcing } from "./order-request.ts";
 import type { allocationRefusals } from "./replies.ts";
@@ -74,7 +76,7 @@ export function allocateUnits(
   const soldOut = all.find(
     (demand) => demand.isDownload && demand.units > freeUnitsAt(demand, defaultLocation),
   );
-  if (soldOut !== undefined) return shortageRefusal(soldOut, [defaultLocation], lines, basket);
+  if (soldOut !== undefined) return shortageRefusal(market, soldOut, [defaultLocation], lines, basket);
   const shelved = all.filter(({ isDownload }) => !isDownload);
   const whole = locations.find((location) =>
     shelved.every((demand) => demand.units <= freeUnitsAt(demand, location)),
@@ -84,7 +86,7 @@ export function allocateUnits(
     const short = shelved.find((demand) => demand.units > totalFreeUnitsAt(demand, counted));
     if (short !== undefined)
       return {
-        ...shortageRefusal(short, counted, lines, basket),
+        ...shortageRefusal(market, short, counted, lines, basket),
         ...((from !== undefined || isWhole) && { locations: counted }),
         ...(isWhole && { isWhole }),
       };
@@ -181,6 +183,7 @@ function bestStockedLocation(demands: readonly Demand[], locations: readonly str
  * in that hold are added to both `requested` and `available`, and are not reported as `held`.
  */
 function shortageRefusal(
+  market: Market,
   demand: Demand,
   locations: readonly string[],
   lines: readonly OrderLine[],
@@ -208,6 +211,7 @@ function shortageRefusal(
     } as const),
     ...(held > 0 && { held }),
     ...(asked.id !== id && { usedBy: asked.name }),
+    ...(item.links?.uses && market.rules.version >= safeDefaultsSince && { isOwnStock: true as const }),
   };
 }
 

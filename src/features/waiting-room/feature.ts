@@ -7,7 +7,7 @@
  *
  * Each front-end remembers who has polled recently (api/services/waiting-room/room.ts), and reports their ranks to the
  * leader (census.ts). A buyer who stops polling counts as absent, but keeps their rank. The leader admits one present
- * buyer per free unit, less the admitted buyers who may still buy. With `unitsPerBuyer`, it reserves that many units
+ * buyer per free unit, less the admitted buyers who may still buy. With `unitsPerBuyer`, it counts that many units
  * for each admitted buyer (promised-units.ts).
  *
  * The threshold is logged with the leader's once-a-second tick. So are promises not to admit certain ranks before a

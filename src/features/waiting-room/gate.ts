@@ -177,7 +177,7 @@ export const {
       const requested = netSaleUnitsRequested(market, sale, taking);
       if (taking.exchange !== undefined && requested <= 0) continue;
       const grows = requested > saleUnitsAlreadyHeld(market, sale, taking);
-      // With `pacing` set to `scarcest`, units of every item are reserved for admitted buyers. So swapping one item in
+      // With `pacing` set to `scarcest`, units of every item are counted for admitted buyers. So swapping one item in
       // a hold for another is treated like adding units.
       const why = admissionVerdict(market, sale, taking, grows || sale.pacing === "scarcest");
       if (why === "admitted") spent = sale;

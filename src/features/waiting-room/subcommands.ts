@@ -27,7 +27,7 @@ export const saleSubcommands = {
       "units-per-buyer": integer(
         "N",
         [1, saleLimits.unitsPerBuyerMax],
-        "for `create`: how many units a buyer can take in one turn; this many are reserved for each admitted buyer",
+        "for `create`: how many units a buyer can take in one turn; the sale admits one buyer for each N free units, but an admission reserves none",
       ),
       pacing: choice(
         admissionPacingModes,

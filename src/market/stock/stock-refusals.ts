@@ -60,6 +60,8 @@ const insufficientStock = extendedRefusal(
     isWhole: optional(8, constant(true)),
     /** The location's units that are not free, if a count or an edit would remove some of them. */
     reserved: optional(16, record("reserved units", { held: varint(), committed: varint() })),
+    /** Set if the item is a bundle, and what ran out is its own stock. */
+    isOwnStock: optional(32, constant(true)),
   },
 );
 

@@ -194,6 +194,12 @@ function ItemDetails({ item }: { readonly item: Item }): JSX.Element {
       </div>
       {item.requiresShipping && may("read") && <OrdersWithoutShipping item={item} />}
       <Section title="Stock" aside={may("stock") && stocks.length > 0 && <StockActions item={item} />}>
+        {item.ownQuantity === 0 && (
+          <p class="odd">
+            This bundle is sold out because its own stock is 0, however many components there are. Add units
+            here, or replace it by a bundle that is created without a quantity.
+          </p>
+        )}
         <DataTable<LocationStock>
           label="Stock"
           rows={stocks}

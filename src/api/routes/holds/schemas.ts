@@ -22,12 +22,21 @@ import {
   optionalOrNull,
   publishAs,
 } from "../../http/schemas/reader.ts";
-import { boolean, integer, namedSchema, reply, stringEnum, timestamp } from "../../http/schemas/replies.ts";
+import {
+  array,
+  boolean,
+  integer,
+  namedSchema,
+  reply,
+  stringEnum,
+  timestamp,
+} from "../../http/schemas/replies.ts";
 import { limit, type PathParameter, parameter, queryInteger } from "../../http/schemas/url.ts";
 import { ticketField } from "../../services/waiting-room/ticket.ts";
 import { adjustmentsField, metadataChangeField, metadataField } from "../orders/fields/detail-fields.ts";
 import { restockField } from "../orders/fields/restock.ts";
 import {
+  lineSchema,
   metadataReply,
   purchaseOptionalFields,
   purchaseRequiredFields,
@@ -206,6 +215,7 @@ export const holdReply = namedSchema(
       ),
       status: stringEnum("active", "confirmed", "released", "expired"),
       version: describe("Starts at 1, and increases whenever the lines change.", integer),
+      lines: array(lineSchema("HoldLine", {}, {})),
       ...purchaseRequiredFields,
       expiresAt: describe("The deadline for confirming the hold.", timestamp),
     },

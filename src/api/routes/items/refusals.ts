@@ -42,7 +42,7 @@ function reservedUnitsAdvice({ requested, available, locations, reserved }: Shor
 }
 
 function shortageMessage(refusal: Shortage): string {
-  const { name, line, requested, available, held, usedBy, locations, isWhole } = refusal;
+  const { name, line, requested, available, held, usedBy, locations, isWhole, isOwnStock } = refusal;
   const where =
     locations === undefined
       ? ""
@@ -56,7 +56,10 @@ function shortageMessage(refusal: Shortage): string {
     held === undefined ? "" : ` ${held === 1 ? "1 unit is" : `${held} units are`} held, and may come back.`;
   if (isWhole)
     return `No single location has everything. The closest lacks ${named}: there are ${available}${where}, not ${requested}. Ask for fewer, or allow a split.${holds}`;
-  if (available === 0) return `${item} is sold out${where}.${holds}`;
+  const why = isOwnStock
+    ? " It is a bundle that also has a stock of its own, and that has run out. To sell more, add units to the bundle itself, or replace it by a bundle that you create without a quantity."
+    : "";
+  if (available === 0) return `${item} is sold out${where}.${why}${holds}`;
   return `Only ${available} of ${item} ${available === 1 ? "is" : "are"} in stock${where}, not ${requested}. Ask for fewer, or wait for more.${holds}`;
 }
 

@@ -34,6 +34,20 @@ describe("bundles (items that use another item's stock)", { concurrency: true },
     );
   });
 
+  test("a bundle whose own stock is 0 says so, and sells once that stock is raised", async (t) => {
+    const { ok, refused, add } = await startConcertShop(t);
+    await add("Gift", { quantity: 0, uses: [{ name: "Hall" }] });
+    const refusalOf = async (lines: Record<string, number>): Promise<string> =>
+      (await refused("insufficient-stock", "POST /orders", bodyWithLines(lines))).message;
+    assert.match(
+      await refusalOf({ Gift: 1 }),
+      /^"Gift" is sold out\. .* stock of its own.* add units to the bundle/,
+    );
+    await ok("PATCH /stocks/Gift", { delta: 11 });
+    await ok("POST /orders", bodyWithLines({ Gift: 10 }));
+    assert.equal(await refusalOf({ Gift: 1 }), '"Hall", which "Gift" uses, is sold out.');
+  });
+
   test("a bundle's change feed names the components that a client has to follow too", async (t) => {
     const { world, ok, send, add } = await startConcertShop(t);
     const namesFor = async (query: string) => (await send(`GET /changes?${query}`)).stockDependsOn;

@@ -61,6 +61,7 @@ for (const seed of [1, 2])
         const hold = kind === "hold" && (await ok("POST /holds", basket));
         await ok(`PATCH /stocks/${name}`, { sku: `S-${i}` });
         current = { ...current, [name]: `S-${i}` };
+        assert.doesNotMatch(JSON.stringify(hold), /"sku"/);
         if (hold) await sell(`POST /holds/${hold.id}/confirm`, {});
       }
     }

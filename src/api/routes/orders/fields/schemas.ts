@@ -8,7 +8,7 @@ import { adjustmentKinds, adjustmentTargets } from "../../../../market/tables/or
 import { paymentWays, refundableParts } from "../../../../market/tables/order-events.ts";
 import { describeValue, malformed, problem } from "../../../http/request/problem.ts";
 import { anyText } from "../../../http/schemas/fields.ts";
-import { annotate, describe } from "../../../http/schemas/reader.ts";
+import { annotate, describe, type Entries } from "../../../http/schemas/reader.ts";
 import {
   array,
   boolean,
@@ -46,39 +46,48 @@ const sourceLocations = describe(
 
 export const soldSkuField = {
   sku: describe(
-    "The sku that the item had when it was sold, if any. It is absent in holds, and in orders placed before rules version 13.",
+    "The sku that the item had when it was sold, if any. It is absent in orders placed before rules version 13.",
     string,
   ),
 };
 
-const usedItemsSchema = describe(
-  "If the line's item is a bundle, this field lists the components that the buyer gets.",
-  array(reply({ id: integer, name: string, units: integer }, { ...soldSkuField, from: sourceLocations })),
-);
+/** The schema of a line. The line and its components have `itemFields`, and only the line has `lineFields`. */
+export const lineSchema = <Item extends Entries, Line extends Entries>(
+  title: string,
+  itemFields: Item,
+  lineFields: Line,
+) =>
+  namedSchema(
+    title,
+    reply(
+      { id: integer, name: string, quantity: integer, price: decimal, priceMinor: integer },
+      {
+        ...itemFields,
+        from: sourceLocations,
+        uses: describe(
+          "If the line's item is a bundle, this field lists the components that the buyer gets.",
+          array(
+            reply({ id: integer, name: string, units: integer }, { ...itemFields, from: sourceLocations }),
+          ),
+        ),
+        ...lineFields,
+      },
+    ),
+  );
 
-const orderLineSchema = namedSchema(
-  "OrderLine",
-  reply(
-    { id: integer, name: string, quantity: integer, price: decimal, priceMinor: integer },
-    {
-      ...soldSkuField,
-      from: sourceLocations,
-      uses: usedItemsSchema,
-      unfulfilled: describe("For a line that requires shipping: the units still to ship.", integer),
-      fulfilled: describe(
-        "For a line that requires shipping: the units that were shipped and not returned.",
-        integer,
-      ),
-    },
+const orderLineSchema = lineSchema("OrderLine", soldSkuField, {
+  unfulfilled: describe("For a line that requires shipping: the units still to ship.", integer),
+  fulfilled: describe(
+    "For a line that requires shipping: the units that were shipped and not returned.",
+    integer,
   ),
-);
+});
 
 /**
  * The schemas of the fields that orders and holds have in common (see `basketForApi`): first the required fields,
  * then the optional ones.
  */
 export const purchaseRequiredFields = {
-  lines: array(orderLineSchema),
   total: describe("The goods' total in the currency's main unit, such as euros.", decimal),
   totalMinor: describe("The goods' total in the currency's smallest unit, such as cents.", integer),
   currency: string,
@@ -101,6 +110,7 @@ const orderRequiredFields = {
   order_number: describe("The same as `number`.", integer),
   type: stringEnum("buy", "sell"),
   status: stringEnum("filled", "cancelled"),
+  lines: array(orderLineSchema),
   ...purchaseRequiredFields,
 };
 
