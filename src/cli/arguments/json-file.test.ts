@@ -30,6 +30,7 @@ for (const [what, bytes, problem] of [
     /^is not UTF-8: the byte 0xE4 in line 2 .* Save the file as UTF-8/,
   ],
   ["UTF-8 that is cut off", Buffer.from("ä").subarray(0, 1), /^is not UTF-8: the byte 0xC3 in line 1/],
+  ["a cut after U+FFFD", Buffer.from("\ufffd\n\uffee").subarray(0, -1), /the byte 0xEF in line 2/],
   ["UTF-32", Buffer.of(0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0), /^is in UTF-32/],
   ["UTF-32 without a mark", Buffer.of(0x7b, 0, 0, 0, 0x7d, 0, 0, 0), /^is in UTF-32/],
   ["half of UTF-16", Buffer.of(0xff, 0xfe, 0x7b), /^is invalid UTF-16/],

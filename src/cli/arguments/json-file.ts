@@ -1,12 +1,3 @@
-/**
- * Reads JSON files that people write by hand.
- *
- * Editors and spreadsheets save UTF-8 with or without a byte order mark, or UTF-16. Other encodings, such as
- * Windows-1252, cannot be recognised reliably, so they are refused. `JSON.parse` silently takes the last of two fields
- * with the same name, and does not always say where an error is. So `jsonc-parser` goes through the text once more,
- * and finds duplicate fields and the places of errors.
- */
-import { isUtf8 } from "node:buffer";
 import { type JSONPath, type JSONVisitor, visit } from "jsonc-parser";
 
 export type DecodedText =
@@ -15,8 +6,6 @@ export type DecodedText =
   | { readonly ok: false; readonly problem: string };
 
 type Encoding = "utf-8" | "utf-16le" | "utf-16be" | "utf-32";
-
-const lineBreak = 0x0a;
 
 /**
  * Detects the encoding by the byte order mark or, without one, by the zero bytes of the first characters: JSON begins
@@ -31,17 +20,12 @@ function detectEncoding([a, b, c, d]: Uint8Array): Encoding {
 
 /** Describes the first byte that is not valid UTF-8, such as "the byte 0xE4 in line 2". */
 function describeInvalidByte(bytes: Uint8Array): string {
-  for (let line = 1, start = 0; start < bytes.length; line++) {
-    const end = bytes.indexOf(lineBreak, start);
-    const content = bytes.subarray(start, end < 0 ? bytes.length : end);
-    if (!isUtf8(content)) {
-      const [good = ""] = new TextDecoder().decode(content).split("\ufffd");
-      const byte = content[Buffer.byteLength(good)] ?? 0;
-      return `the byte 0x${byte.toString(16).toUpperCase()} in line ${line}`;
-    }
-    start += content.length + 1;
-  }
-  return "its end";
+  const repaired = Buffer.from(Buffer.from(bytes).toString());
+  const firstChange = repaired.findIndex((byte, i) => byte !== bytes[i]);
+  // Decoding has replaced the invalid bytes by U+FFFD, whose first bytes may equal theirs.
+  const at = repaired.lastIndexOf("\ufffd", firstChange);
+  const line = repaired.toString("utf8", 0, at).split("\n").length;
+  return `the byte 0x${bytes[at]?.toString(16).toUpperCase()} in line ${line}`;
 }
 
 export function decodeTextFile(bytes: Uint8Array): DecodedText {

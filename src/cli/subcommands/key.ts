@@ -1,16 +1,15 @@
 /** `key`: adds, lists, revokes and resumes the API keys of the running market. */
 
+import type { components } from "../../client/api.generated.ts";
 import type { accessSubcommands } from "../../features/access/operation.ts";
-import { scopes as allScopes, type KeyRow } from "../../features/access/tables.ts";
+import { scopes as allScopes } from "../../features/access/tables.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
 import { requestJsonAsOperator } from "../../processes/supervisor/control/running-market.ts";
 import { alignColumns } from "../output/columns.ts";
 
-type ApiKey = Pick<KeyRow, "id" | "name" | "scopes" | "status"> & {
-  readonly addedAt: string;
-  readonly secret?: string;
-};
+type ApiKey = components["schemas"]["Key"] & { readonly secret?: string };
+
 type Flags = FlagValues<typeof accessSubcommands.key.flags>;
 
 const usage = "Usage: `key add NAME --scope SCOPE`, `key list`, `key revoke ID` or `key resume ID`.";

@@ -3,6 +3,7 @@
  * running market.
  */
 
+import type { components } from "../../client/api.generated.ts";
 import type { saleSubcommands } from "../../features/waiting-room/subcommands.ts";
 import {
   CommandFailure,
@@ -18,25 +19,8 @@ import {
   requestJsonAsOperator,
 } from "../../processes/supervisor/control/running-market.ts";
 
-interface Sale {
-  readonly name: string;
-  readonly status: "scheduled" | "open" | "paused" | "ended";
-  readonly items: readonly string[];
-  readonly products: readonly string[];
-  readonly opensAt: string;
-  readonly admissionSeconds: number;
-  readonly unitsPerBuyer?: number;
-  readonly pacing?: string;
-  readonly seedHash: string;
-  readonly seed?: string;
-  readonly admitted: number;
-  readonly buyers: number;
-  readonly issued?: number;
-  readonly available?: number;
-  readonly held?: number;
-  readonly waiting?: number;
-  readonly admitsIn?: number;
-}
+type Sale = components["schemas"]["Sale"];
+
 type Flags = FlagValues<typeof saleSubcommands.sale.flags>;
 
 const usage =
