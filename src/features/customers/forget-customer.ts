@@ -86,6 +86,7 @@ export function forgetCustomer(
       .filter(({ order }) => isTheirs(order));
     const unfinished = findUnfinishedOrders(states, read);
     const holds = findRefusedHolds(
+      schema,
       listedChanges
         .flatMap((position) => loadEarlierRow(position)?.entries ?? [])
         .filter((change) => isTheirs(personalRowOf(schema, change))),

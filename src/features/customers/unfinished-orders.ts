@@ -3,20 +3,18 @@
  * front-end and the rules both ask here.
  */
 import { type CodecValue, flag, list, record, varint } from "../../lib/codec.ts";
-import type { Hash128 } from "../../lib/hash128.ts";
+import { formatHash, type Hash128 } from "../../lib/hash128.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import type { AnyChange } from "../../market/changes/change.ts";
 import { hasPersonalTexts } from "../../market/changes/erased-rows.ts";
 import { fulfillmentStateOf } from "../../market/changes/order-units.ts";
+import type { Schema } from "../../market/core/schema.ts";
 import { balanceOf, providerRefundedAmount } from "../../market/money/balance.ts";
 import { payableAmount } from "../../market/money/payable.ts";
 import { gatherPurchase, isUnsettled, owedAmount, type PurchaseOrders } from "../../market/money/purchase.ts";
 import { refusal } from "../../market/state/reply.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { hash } from "../../market/values/field-codecs.ts";
-import { refundDue } from "../holds/refunds.ts";
-import { describeHold } from "../holds/replies.ts";
-import type { HoldRow } from "../holds/tables.ts";
 
 const unfinishedOrder = record("an unfinished order", {
   number: varint<OrderNumber>(),
@@ -29,7 +27,8 @@ export const ordersUnfinished = refusal(
   "orders-unfinished",
   183,
   { orders: list(unfinishedOrder), holds: list(hash) },
-  ({ orders, holds }) => [...orders.map(({ number }) => number), ...holds.map(describeHold)].join(", "),
+  ({ orders, holds }) =>
+    `orders ${orders.map(({ number }) => number).join(", ") || "none"}; ${holds.length} holds`,
 );
 
 /**
@@ -37,14 +36,13 @@ export const ordersUnfinished = refusal(
  * tell the market when it has. So only a caller who insists can erase the id.
  */
 export function findRefusedHolds(
-  changes: readonly (AnyChange & { readonly hold?: HoldRow & { readonly payment?: string } })[],
+  schema: Pick<Schema, "kindOfChange">,
+  changes: readonly AnyChange[],
 ): readonly Hash128[] {
-  const holds = new Map<number, Hash128>();
-  for (const { kind, hold } of changes) {
-    const payment = kind === refundDue.name ? hold?.reference : hold?.payment;
-    if (hold !== undefined && payment !== undefined) holds.set(hold.position, hold.hold);
-  }
-  return [...holds.values()];
+  const holds = changes.map((change) => schema.kindOfChange(change).refusedHold?.(change));
+  return [
+    ...new Map(holds.filter((hold) => hold !== undefined).map((hold) => [formatHash(hold), hold])).values(),
+  ];
 }
 
 export const isUnshipped = (state: OrderState): boolean =>

@@ -32,6 +32,7 @@ export const refundDue = keyedByHold(
     code: 121,
     fields: { hold: holdRow },
     personal: "hold",
+    refusedHold: ({ hold }) => (hold.reference === undefined ? undefined : hold.hold),
     movements: () => [],
     show(shown, renderer) {
       const { number, details } = renderHoldChange(shown, renderer);
@@ -64,6 +65,7 @@ export const paymentRefused = keyedByHold(
     code: 160,
     fields: { hold: holdWithPayment },
     personal: "hold",
+    refusedHold: ({ hold }) => (hold.payment === undefined ? undefined : hold.hold),
     movements: () => [],
     show(shown, renderer) {
       const { number, details } = renderHoldChange(shown, renderer);

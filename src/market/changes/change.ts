@@ -71,6 +71,8 @@ interface ChangeBehaviour<T, Details> {
    * be a random id, such as a hold's id.
    */
   key?(change: T): Hash128;
+  /** Returns the hold's id, if the change has the id of a payment that was refused for that hold. */
+  refusedHold?(change: T): Hash128 | undefined;
 }
 
 export interface ChangeKind<T = AnyChange, Details = object> extends Member<T>, ChangeBehaviour<T, Details> {}

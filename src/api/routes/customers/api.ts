@@ -267,7 +267,7 @@ async function findCustomerRecords(
   return {
     orders: await readOrdersOf(reads, customer, orders),
     changes,
-    refusedHolds: findRefusedHolds(found),
+    refusedHolds: findRefusedHolds(schema, found),
     next: next ?? (orders.size + changes.size > 0 ? reads.position : undefined),
   };
 }

@@ -134,5 +134,5 @@ export async function findOwnerlessRecords(
   }
   // After a find the caller must search again, because a change may copy a text before the command erases it.
   const next = changes.size > 0 || scanned < scanEnd ? scanned : undefined;
-  return { orders, changes, refusedHolds: findRefusedHolds(found), ownerless: [...ownerless], next };
+  return { orders, changes, refusedHolds: findRefusedHolds(schema, found), ownerless: [...ownerless], next };
 }
