@@ -57,7 +57,7 @@ export function returnedAmounts(
   units: RefundRequest["lines"] = [],
 ): ReturnedLines {
   const priced = toPricedLines(order);
-  const [ofLines, parts, taxes] = [lineAmounts(priced), paymentParts(priced), taxesOf(priced)];
+  const [ofLines, parts, taxes] = [lineAmounts(priced).amounts, paymentParts(priced), taxesOf(priced)];
   return units.map(({ line, quantity }) => {
     const [whole, before] = [present(bought[line], "a returned line"), returnedUnitsOfLine(order, line)];
     const shareOf = (minor = 0): number => amountPaidForUnits(minor, whole.quantity, before, quantity);

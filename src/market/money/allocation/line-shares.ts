@@ -55,19 +55,26 @@ export const chargedAs = (
   of?: Adjustment["of"],
 ): number => sumOfAdjustments(details?.adjustments?.filter((each) => each.kind === kind && each.of === of));
 
-/** Splits the taxes that were added to the whole order over its `discounted` lines, then its shipping and its fees. */
-export function wholeOrderTaxShares(order: PricedLines, discounted: readonly number[]): readonly number[] {
+/**
+ * Splits the taxes that were added to the whole order over its `discounted` lines, then its shipping and its fees. The
+ * result is empty if there are none.
+ */
+function wholeOrderTaxShares(order: PricedLines, discounted: readonly number[]): readonly number[] {
+  const taxMinor = chargedAs(order, "tax", "order");
+  if (taxMinor === 0) return [];
   const shipping = chargedAs(order, "shipping") + chargedAs(order, "discount", "shipping");
   const amounts = [...discounted, shipping, chargedAs(order, "fee")];
-  const weights = sum(amounts) > 0 ? amounts : order.lines.map(({ quantity }) => quantity);
-  return splitByWeight(chargedAs(order, "tax", "order"), weights);
+  return splitByWeight(taxMinor, sum(amounts) > 0 ? amounts : order.lines.map(({ quantity }) => quantity));
 }
 
 /**
  * Returns what was paid for each line, with its discounts and taxes. Fees and shipping, and the discounts and taxes on
- * shipping, are left out.
+ * shipping, are left out. `wholeOrderTaxes` also has the shares of the shipping and the fees.
  */
-export function lineAmounts(order: PricedLines): readonly LineAmounts[] {
+export function lineAmounts(order: PricedLines): {
+  readonly amounts: readonly LineAmounts[];
+  readonly wholeOrderTaxes: readonly number[];
+} {
   const { lines, details } = order;
   const amountOf = (kind: Adjustment["kind"], line?: number): number =>
     sumOfAdjustments(
@@ -82,7 +89,7 @@ export function lineAmounts(order: PricedLines): readonly LineAmounts[] {
   const discounted = values.map((value, i) => Math.max(0, value - (discounts[i] ?? 0)));
   const taxes = splitByWeight(amountOf("tax") + chargedAs(order, "tax", "goods"), weights(discounted));
   const wholeOrderTaxes = wholeOrderTaxShares(order, discounted);
-  return discounted.map((value, i) => {
+  const amounts = discounted.map((value, i) => {
     const goodsTax = taxes[i] ?? 0;
     return {
       discounted: value,
@@ -90,10 +97,11 @@ export function lineAmounts(order: PricedLines): readonly LineAmounts[] {
       share: value + goodsTax + (wholeOrderTaxes[i] ?? 0) + amountOf("tax", i),
     };
   });
+  return { amounts, wholeOrderTaxes };
 }
 
 export const amountsPaidPerLine = (order: PricedLines): readonly number[] =>
-  lineAmounts(order).map(({ share }) => share);
+  lineAmounts(order).amounts.map(({ share }) => share);
 
 /**
  * Returns how much was paid for `quantity` units of an order line. `ordered` is the line's total quantity, and `share`

@@ -10,7 +10,6 @@ import {
   splitByWeight,
   sum,
   sumOfAdjustments,
-  wholeOrderTaxShares,
 } from "./line-shares.ts";
 
 /** Identifies a tax. Two taxes are the same if both fields are equal. */
@@ -61,14 +60,10 @@ export interface PaymentPart {
  */
 export function paymentParts(order: PricedLines, taxShares?: "ignored"): readonly PaymentPart[] {
   const adjustments = order.details?.adjustments ?? [];
-  const amounts = lineAmounts(order);
+  const { amounts, wholeOrderTaxes } = lineAmounts(order);
   const prices = order.lines.map(({ priceMinor, quantity }) => priceMinor * quantity);
   const lines = amounts.map(({ share, discounted }, i) =>
     newPart("goods", share, (prices[i] ?? 0) - discounted),
-  );
-  const wholeOrderTaxes = wholeOrderTaxShares(
-    order,
-    amounts.map(({ discounted }) => discounted),
   );
   const [shippingTax = 0, feesTax = 0] = wholeOrderTaxes.slice(lines.length);
   const discount = Math.abs(chargedAs(order, "discount", "shipping"));
