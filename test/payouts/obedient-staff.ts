@@ -150,7 +150,7 @@ export class ObedientStaff {
     const page = await this.page();
     if (page.advice === undefined) return false;
     const { sentence } = page.advice;
-    assert.ok(sentence.includes("total €0.") || (await this.truth.isListed()), `it is listed: ${sentence}`);
+    assert.ok(await this.truth.isListed(), `it is listed: ${sentence}`);
     const [debt, due] = [
       amountAfter("buyer owes|which is", sentence),
       amountAfter("You owe the buyer", sentence),

@@ -2,7 +2,12 @@
 
 import { payoutNote } from "../../market/changes/shown-order.ts";
 import { sum } from "../../market/money/allocation/line-shares.ts";
-import { balanceOf, providerRefundedAmount, unpaidByOrder } from "../../market/money/balance.ts";
+import {
+  balanceOf,
+  mayHaveRefundedMore,
+  providerRefundedAmount,
+  unpaidByOrder,
+} from "../../market/money/balance.ts";
 import { refundSteps } from "../../market/money/order-amounts.ts";
 import {
   currentReference,
@@ -195,7 +200,9 @@ function needOfBalance(figures: Figures, states: readonly OrderState[]): Need | 
   if (amountMinor !== undefined)
     return { reason: owedBy === "buyer" ? "shortfall" : "exceeds-payments", amountMinor };
   const doubtedMinor = providerRefundsMinor === undefined ? openAmount(figures) : 0;
-  return doubtedMinor > 0 ? { reason: "unconfirmed", amountMinor: doubtedMinor } : undefined;
+  return doubtedMinor > 0 || mayHaveRefundedMore(states, balance)
+    ? { reason: "unconfirmed", amountMinor: doubtedMinor }
+    : undefined;
 }
 
 export function purchaseForApi(

@@ -72,26 +72,28 @@ interface Entry {
   readonly insteadMinor?: number;
 }
 
+/** A late payment shares its position with the movement out that it follows. */
+const byOccurrence = (a: Entry, b: Entry): number =>
+  a.position - b.position || a.receivedMinor - b.receivedMinor;
+
 /**
  * A payment at the provider is dated at its order. But a part that was stated after money went out may replace that
- * money, so it is dated there. Otherwise the replay would count both for a while, and refund the excess.
+ * money, so it is dated there. Otherwise the replay would count both for a while, and refund the excess. `paidOutAt` has
+ * the positions of the purchase's movements out, newest first.
  */
-function latePayments(state: OrderState, states: States): readonly Entry[] {
-  const paidOut = states.flatMap(movementsOf).filter(({ amountMinor }) => amountMinor < 0);
+function latePayments(state: OrderState, paidOutAt: readonly number[]): readonly Entry[] {
   let restMinor = receivedByProvider(state);
-  return paidOut
-    .sort((a, b) => b.position - a.position)
-    .flatMap(({ position }) => {
-      const [earlier] = restMinor > 0 ? statesBefore([state], position) : [];
-      const lateMinor = earlier ? restMinor - receivedByProvider(earlier) : 0;
-      if (lateMinor <= 0) return [];
-      restMinor -= lateMinor;
-      return { position: position + 0.5, debtMinor: -lateMinor, receivedMinor: lateMinor };
-    });
+  return paidOutAt.flatMap((position) => {
+    const [earlier] = restMinor > 0 ? statesBefore([state], position) : [];
+    const lateMinor = earlier ? restMinor - receivedByProvider(earlier) : 0;
+    if (lateMinor <= 0) return [];
+    restMinor -= lateMinor;
+    return { position, debtMinor: -lateMinor, receivedMinor: lateMinor };
+  });
 }
 
 /** The order's charge, refunds and movements, as if each had been recorded rightly at once: a correction joins what it corrects. */
-function entriesOf(state: OrderState, states: States): readonly Entry[] {
+function entriesOf(state: OrderState, paidOutAt: readonly number[]): readonly Entry[] {
   const refunds = new Map<number, Entry>();
   for (const step of refundSteps(state)) {
     const original = refunds.get(step.corrects ?? step.freedBy ?? step.refundId);
@@ -99,7 +101,7 @@ function entriesOf(state: OrderState, states: States): readonly Entry[] {
     if (isPayable(step)) entry.debtMinor -= step.refundMinor;
     refunds.set(step.refundId, entry);
   }
-  const late = latePayments(state, states);
+  const late = latePayments(state, paidOutAt);
   const lateMinor = sum(late.map(({ receivedMinor }) => receivedMinor));
   const charge: Entry = {
     position: state.order.position,
@@ -126,10 +128,12 @@ const providerRefundOf = (debtMinor: number, heldMinor: number): number =>
 export function replayEntries(
   states: States,
 ): Readonly<Record<"debtMinor" | "heldMinor" | "refundsMinor", number>> {
+  const paidOutAt = states
+    .flatMap(movementsOf)
+    .flatMap(({ position, amountMinor }) => (amountMinor < 0 ? position : []))
+    .sort((a, b) => b - a);
   let [debtMinor, heldMinor, refundsMinor] = [0, 0, 0];
-  for (const entry of states
-    .flatMap((state) => entriesOf(state, states))
-    .sort((a, b) => a.position - b.position)) {
+  for (const entry of states.flatMap((state) => entriesOf(state, paidOutAt)).sort(byOccurrence)) {
     debtMinor += entry.debtMinor;
     heldMinor += entry.receivedMinor;
     const unmadeMinor = Math.min(entry.insteadMinor ?? 0, refundsMinor);
@@ -167,16 +171,21 @@ function recordedBalance({ states, blockedPayments = [] }: PurchaseOrders): Bala
   return debtMinor === 0 ? unconfirmed : { ...balanceWith(debtMinor), providerRefundsMinor: refundsMinor };
 }
 
+const outcomesOf = (states: States) => states.flatMap((state) => eventsOfKind(state, "payout-recorded"));
+
+/** The position at which a program or staff last said that nothing was open, or 0 if none has. */
+const lastConfirmation = (states: States): number =>
+  Math.max(0, ...outcomesOf(states).map((each) => (each.outcome === "settled" ? each.position : 0)));
+
 /**
  * What the provider had refunded when a program or staff last said that nothing was open. It is undefined if that is in
  * doubt now: a transfer has failed, a refund has turned out to be paid elsewhere, or a payment's id was replaced.
  */
 export function providerRefundedAmount(states: States): number | undefined {
-  const outcomes = states.flatMap((state) => eventsOfKind(state, "payout-recorded"));
-  const position = Math.max(0, ...outcomes.map((each) => (each.outcome === "settled" ? each.position : 0)));
+  const position = lastConfirmation(states);
   if (position === 0) return 0;
   const [compared, named] = [statesBefore(states, position), digestsOf(states)];
-  const hasFailed = outcomes.some(
+  const hasFailed = outcomesOf(states).some(
     (each) => each.position > position && (each.outcome === "failed" || each.cause === "late-failure"),
   );
   const isPaidOtherwise = states
@@ -190,6 +199,24 @@ export function providerRefundedAmount(states: States): number | undefined {
   // A program sets a late refund off against a new charge, which the replay then shows as a debt.
   const { refundsMinor, debtMinor } = replayEntries(compared);
   return Math.max(0, refundsMinor - Math.max(0, debtMinor));
+}
+
+/**
+ * Whether the provider may have made a refund that is no longer due: since the last confirmation, a correction has
+ * withdrawn a card refund, turned it into cash, or set it off. Only a look at the provider can tell.
+ */
+export function mayHaveRefundedMore(states: States, { providerRefundsMinor }: Balance): boolean {
+  const confirmedAt = lastConfirmation(states);
+  if (confirmedAt === 0 && providerRefundsMinor !== undefined) return true;
+  const { refundsMinor } = replayEntries(states);
+  return states
+    .flatMap((state) => [
+      ...refundSteps(state).filter(({ kind }) => kind === "reversal"),
+      ...eventsOfKind(state, "payment-changed"),
+    ])
+    .filter(({ position }) => position > confirmedAt)
+    .map(({ position }) => statesBefore(states, position))
+    .some((earlier) => digestsOf(earlier).length > 0 && replayEntries(earlier).refundsMinor > refundsMinor);
 }
 
 /** The debt that a payout program found, if it could tell. */

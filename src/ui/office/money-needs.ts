@@ -60,19 +60,23 @@ export function unpaidOf({ payments = [] }: Purchase, order: number): number | "
 
 /** The part of a purchase that its balance's sentence depends on. */
 type BalanceFacts = {
-  readonly [Key in "balance" | "payments" | "cardRefunds" | "providerRefundedMinor"]?:
+  readonly [Key in "balance" | "need" | "payments" | "cardRefunds" | "providerRefundedMinor"]?:
     | Purchase[Key]
     | undefined;
 };
 
 /** What is open at the provider. It always names the total, because a restore forgets which refunds were made. */
 function providerSentence(
-  { balance, cardRefunds, providerRefundedMinor: madeMinor }: BalanceFacts,
+  { balance, need, cardRefunds, providerRefundedMinor: madeMinor }: BalanceFacts,
   money: Money,
 ): string {
   const totalMinor = balance?.providerRefundsMinor;
-  if (totalMinor === undefined || totalMinor === madeMinor) return "";
+  if (totalMinor === undefined) return "";
   const total = `at your provider should total ${money(totalMinor)}`;
+  if (totalMinor === madeMinor)
+    return need?.reason === "unconfirmed" && need.amountMinor === 0
+      ? `Refunds ${total}. Check that at your provider.`
+      : "";
   if (madeMinor !== undefined && madeMinor > totalMinor)
     return `Refunds ${total}, but ${money(madeMinor)} were made, which is ${money(madeMinor - totalMinor)} too much.`;
   const due = madeMinor
@@ -229,7 +233,7 @@ function needRow(
       if (purchase.balance?.providerRefundsMinor === undefined)
         return unknownRow(
           purchase,
-          `Refunds of ${amount} are not confirmed, and it is not known who owes what.`,
+          `Refunds${amountMinor > 0 ? ` of ${amount}` : ""} are not confirmed, and it is not known who owes what.`,
         );
       return (purchase.providerRefundedMinor ?? 0) > purchase.balance.providerRefundsMinor
         ? [balanceSentence(purchase, money), "record-money", "record-refund", "mark-refunded"]
@@ -281,8 +285,6 @@ function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): R
       "settle",
     ];
   if (need) return needRow(need, purchase, money, orders);
-  // A refund may have been made before it was withdrawn.
-  if (isBalanceKnown && !payout) return [balanceSentence(purchase, money), "mark-refunded"];
   const doubtful = payments.find(({ unpaidUnknown }) => unpaidUnknown);
   if (doubtful === undefined) return undefined;
   return unknownRow(

@@ -106,10 +106,10 @@ const answers: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     card: "nobody",
     "card, cancel": "unknown, refunds 100, unconfirmed 100",
     "card, refund 50, correct 5": "unknown, refunds 5, unconfirmed 5",
-    "card, refund 50, correct 50 cash": "unknown, refunds 0",
+    "card, refund 50, correct 50 cash": "unknown, refunds 0, unconfirmed 0",
     "unpaid, refund 20, card 80, refund 10": "unknown, refunds 10, unconfirmed 10",
     "unpaid, refund 20, card 80, correct 24": "unknown, refunds 4, unconfirmed 4",
-    "card, refund 20, card 80": "unknown, refunds 0",
+    "card, refund 20, card 80": "unknown, refunds 0, unconfirmed 0",
     "card, refund 20, exchange 30, unpaid": "buyer 30, refunds 20, unpaid 0+30, unconfirmed 20",
     "card, refund 20, exchange 30, card 10": "buyer 20, refunds 20, unpaid 0+20, unconfirmed 20",
     "card, refund 20, exchange 30, unpaid, refund 10, cash 20, correct 0":

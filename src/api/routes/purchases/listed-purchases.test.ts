@@ -82,12 +82,34 @@ test("a marked refund stands in the history, and is not asked for again after an
   ]);
 });
 
+test("a card refund that is taken back before anybody has marked it is listed until somebody has checked", async (t) => {
+  const { ok, buy, refund, mark, listed } = await openShop(t);
+  for (const madeMinor of [0, 300])
+    for (const way of ["withdrawn", "in cash", "set off"]) {
+      const reference = `${way} after ${madeMinor}`;
+      const order = await buy({ reference });
+      if (madeMinor > 0) await refund(order, madeMinor).then(() => mark(order));
+      const { refundId } = (await refund(order, 1000)).refunds.at(-1);
+      const correction = way === "withdrawn" ? { refundMinor: 0 } : { paidElsewhere: true };
+      await (way === "set off"
+        ? ok(`POST /orders/${order}/payment`, { paid: "provider", reference, amountMinor: 9000 })
+        : ok(`POST /orders/${order}/refunds/correct`, { refundId, ...correction }));
+      // A refund that turns out to be paid in cash puts the earlier mark in doubt too.
+      const doubtedMinor = way === "in cash" ? madeMinor : 0;
+      assert.deepEqual(await listed(), [`${order}: unconfirmed ${doubtedMinor}`], reference);
+      await mark(order);
+      assert.deepEqual(await listed(), [], reference);
+    }
+});
+
 test("in drawn histories, the list asks for exactly the card refunds that staff have not made yet", async (t) => {
   const { ok, buy, refund, mark, exchange, listed } = await openShop(t);
   const random = seededRandom(132);
   for (let i = 0; i < byDepth(8, 40); i++) {
     const order = await buy({ reference: `card-${i}`, quantity: 9 });
     let [promisedMinor, madeMinor, newest] = [0, 0, { refundId: 0, refundMinor: 0 }];
+    /** The most that staff may have refunded since they last marked it. */
+    let highestMinor = 0;
     for (let step = 0; step < 8; step++) {
       const [action, refundMinor] = [integerBetween(random, 0, 5), integerBetween(random, 1, 300)];
       if (action === 0)
@@ -95,7 +117,7 @@ test("in drawn histories, the list asks for exactly the card refunds that staff 
       else if (action === 1) await ok(`POST /orders/${order}/refunds`, { refundMinor, paidElsewhere: true });
       else if (action === 2) {
         await mark(order);
-        madeMinor = promisedMinor;
+        madeMinor = highestMinor = promisedMinor;
       } else if (action === 3 && newest.refundId > 0) {
         promisedMinor += refundMinor - newest.refundMinor;
         const correction = { refundId: newest.refundId, refundMinor };
@@ -106,10 +128,12 @@ test("in drawn histories, the list asks for exactly the card refunds that staff 
         promisedMinor += refundMinor;
         newest = (await refund(order, refundMinor)).refunds.at(-1);
       }
+      highestMinor = Math.max(highestMinor, promisedMinor);
+      const isConfirmed = promisedMinor === madeMinor && highestMinor === madeMinor;
       const asked = (await listed("?limit=1")).filter((entry) => Number.parseInt(entry, 10) === order);
       assert.deepEqual(
         asked.map((entry) => entry.split(": ")[1]),
-        promisedMinor === madeMinor ? [] : [`unconfirmed ${Math.abs(promisedMinor - madeMinor)}`],
+        isConfirmed ? [] : [`unconfirmed ${Math.abs(promisedMinor - madeMinor)}`],
         `history ${i}, step ${step}`,
       );
     }
