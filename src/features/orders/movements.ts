@@ -3,7 +3,7 @@
  * should hold the charge less all movements, and a payout program refunds the excess. So a movement is refused if it
  * would make that program pay, or pay out what the program may pay too.
  */
-import { list, optional, type RecordOf, varint } from "../../lib/codec.ts";
+import { list, optional, type RecordOf, type ValueOf, varint } from "../../lib/codec.ts";
 import { moneyMoved, payoutPrompted } from "../../market/changes/event-changes.ts";
 import { command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -16,7 +16,7 @@ import {
   replayEntries,
 } from "../../market/money/balance.ts";
 import { grandTotal } from "../../market/money/order-amounts.ts";
-import { movementsOf } from "../../market/money/order-payment.ts";
+import { bookedSign, movementsOf } from "../../market/money/order-payment.ts";
 import {
   lastSettlementByHand,
   latestOutcome,
@@ -24,7 +24,7 @@ import {
   sharersMax,
 } from "../../market/money/purchase.ts";
 import { recordChange, recordEvent } from "../../market/state/transaction.ts";
-import { movementFields } from "../../market/tables/order-events.ts";
+import { eventsOfKind, movementFields } from "../../market/tables/order-events.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { safeDefaultsSince } from "../../market/versions.ts";
 import { checkEventLimit } from "./amendments.ts";
@@ -45,7 +45,10 @@ const movementBody = {
   ...movementFields,
   sharers: foundOrders(sharersMax),
   blockedPayments: excludeFromRetryHash(list(varint())),
-  /** What the cash book has of the entries that this corrects. The front-end reads it, because only the journal has methods. */
+  /**
+   * What payments and refunds have booked under the corrected method, in the corrected direction. The front-end reads it
+   * from the journal. It only ever grows, so an outdated figure allows no more than the current one.
+   */
   bookedMinor: excludeFromRetryHash(optional(64, varint())),
   ...ifRevisionField,
 };
@@ -53,14 +56,27 @@ type MovementRequest = RecordOf<typeof movementBody>;
 
 /** How much of the earlier movements in the other direction a correction may take back. */
 function correctableAmount(states: readonly OrderState[], isIn: boolean): number {
-  const standing = states.flatMap(movementsOf).map(({ amountMinor, insteadMinor = 0, correction }) => {
-    const wasIn = amountMinor > 0 === (correction === undefined);
-    return wasIn === isIn ? 0 : amountMinor + insteadMinor;
-  });
+  const standing = states
+    .flatMap(movementsOf)
+    .filter((event) => bookedSign(event) === (isIn ? -1 : 1))
+    .map(({ amountMinor, insteadMinor = 0 }) => amountMinor + insteadMinor);
   if (!isIn) return sum(standing);
   // While the provider holds money, it would refund whatever comes in beyond the buyer's debt.
   const { debtMinor, heldMinor } = replayEntries(states);
   return Math.min(-sum(standing), heldMinor > 0 ? debtMinor : Number.POSITIVE_INFINITY);
+}
+
+/** What is left under the corrected method, in the corrected direction, after the movements and their corrections. */
+function bookedAmount(states: readonly OrderState[], request: MovementRequest): number {
+  if (request.bookedMinor === undefined) return Number.POSITIVE_INFINITY;
+  const [corrected, sign] = [request.formerMethod ?? request.method, bookedSign(request)];
+  const moved = states
+    .flatMap((state) => eventsOfKind(state, "money-moved"))
+    .filter((event) => bookedSign(event) === sign)
+    .map(({ amountMinor, method = "unspecified", formerMethod }) =>
+      method === corrected ? amountMinor : formerMethod === corrected ? -amountMinor : 0,
+    );
+  return Math.max(0, request.bookedMinor + sign * sum(moved));
 }
 
 /** What the buyer owes, or, if negative, the shop. It includes what the provider is known to have refunded in excess. */
@@ -77,26 +93,22 @@ function netDebt(
 function limitOf(
   purchase: PurchaseOrders,
   { amountMinor, correction, formerMethod, sharers }: MovementRequest,
-) {
+): Omit<ValueOf<typeof movementRefused>, "reason"> {
   const [{ states }, isIn] = [purchase, amountMinor > 0];
   // No program pays for a change of method, or after a settlement by hand.
   if (formerMethod ?? lastSettlementByHand(states))
     return {
       obstacle: "exceeds-movements",
       availableMinor: sum(states.map(({ order }) => grandTotal(order))),
-    } as const;
+    };
   if (correction)
-    return {
-      obstacle: "exceeds-movements",
-      availableMinor: Math.max(0, correctableAmount(states, isIn)),
-    } as const;
+    return { obstacle: "exceeds-movements", availableMinor: Math.max(0, correctableAmount(states, isIn)) };
   const balance = balanceOf(purchase, sharers.length > 0);
-  const availableMinor = isDebtKnown(states, balance)
-    ? Math.max(0, Math.sign(amountMinor) * netDebt(states, balance))
-    : 0;
+  const isKnown = isDebtKnown(states, balance);
+  const availableMinor = isKnown ? Math.max(0, Math.sign(amountMinor) * netDebt(states, balance)) : 0;
   const mayProviderPay = balance.providerRefundsMinor || latestOutcome(states)?.reason === "transferring";
-  const ordinary = isDebtKnown(states, balance) ? "exceeds-debt" : "unknown-balance";
-  return { obstacle: !isIn && mayProviderPay ? "provider-refunds" : ordinary, availableMinor } as const;
+  const ordinary = isKnown ? "exceeds-debt" : "unknown-balance";
+  return { obstacle: !isIn && mayProviderPay ? "provider-refunds" : ordinary, availableMinor };
 }
 
 /** The records explain what the provider cannot pay. A program has reported any further debt as a transfer not made. */
@@ -120,7 +132,7 @@ const moveMoney = command({
   decide(transaction, request) {
     const found = loadPurchase(transaction, request);
     if (found.reason !== undefined) return found;
-    const { order, amountMinor, correction, formerMethod, blockedPayments } = request;
+    const { order, amountMinor, correction, formerMethod, method, blockedPayments } = request;
     if (found.named.order.side !== "buy")
       return { reason: "payment-not-applicable", obstacle: "sell-order" } as const;
     // The money of a movement that a restore repeats has moved, whatever the restored market would allow.
@@ -129,7 +141,7 @@ const moveMoney = command({
       const tooMany = checkEventLimit(found.named, "money-moved");
       if (tooMany !== undefined) return tooMany;
       const { obstacle, availableMinor: limitMinor } = limitOf({ ...found, blockedPayments }, request);
-      const availableMinor = Math.min(limitMinor, request.bookedMinor ?? limitMinor);
+      const availableMinor = Math.min(limitMinor, bookedAmount(found.states, request));
       if (Math.abs(amountMinor) > availableMinor)
         return { reason: "movement-refused", obstacle, availableMinor } as const;
     }
@@ -141,6 +153,7 @@ const moveMoney = command({
       ...(insteadMinor && { insteadMinor }),
       ...(correction && { correction }),
       ...(formerMethod && { formerMethod }),
+      ...(method && { method }),
     });
     if (formerMethod === undefined) recordChange(transaction, payoutPrompted, { orders: [order] });
     return replyWith(transaction, request);

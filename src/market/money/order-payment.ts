@@ -85,6 +85,11 @@ export const uncollectedAmount = (history: OrderHistory): number =>
 export const movementsOf = (history: OrderHistory) =>
   eventsOfKind(history, "money-moved").filter(({ formerMethod }) => formerMethod === undefined);
 
+/** 1 if a movement is booked among the money that came in, and -1 otherwise. A correction counts with what it takes back. */
+export const bookedSign = (
+  movement: Readonly<{ amountMinor: number; correction?: boolean | undefined }>,
+): number => Math.sign(movement.correction ? -movement.amountMinor : movement.amountMinor);
+
 export const movedAmount = (orders: readonly OrderHistory[]): number =>
   sum(orders.flatMap(movementsOf).map(({ amountMinor }) => amountMinor));
 

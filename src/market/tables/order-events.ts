@@ -94,7 +94,7 @@ export type PaymentWay = (typeof paymentWays)[number];
 export const movementMethods = ["cash", "bank", "chargeback"] as const;
 export const bookedMethods = [...movementMethods, "unspecified"] as const;
 
-/** A movement that no payment or refund includes. Its method and reference are the actor's. */
+/** A movement that no payment or refund includes. Its reference is the actor's. */
 export const movementFields = {
   /** Positive if the shop got the money, and negative if the buyer did. */
   amountMinor: signed(1),
@@ -104,6 +104,8 @@ export const movementFields = {
   correction: optional(4, constant(true)),
   /** Set if no money moves: the amount was booked under this method by mistake. */
   formerMethod: optional(8, choice(bookedMethods)),
+  /** The actor has it too. The rules check later corrections against this one. */
+  method: optional(32, choice(movementMethods)),
 };
 
 /** docs/build/payouts.md explains the outcomes and their reasons. */

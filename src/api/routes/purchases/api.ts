@@ -4,6 +4,7 @@ import { payoutSettings } from "../../../features/orders/operation.ts";
 import { purchaseForApi, referencesBeforeCorrections } from "../../../features/orders/shown-purchase.ts";
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
+import { bookedSign } from "../../../market/money/order-payment.ts";
 import { numbersOf, type PurchaseOrders } from "../../../market/money/purchase.ts";
 import { bookedMethods } from "../../../market/tables/order-events.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
@@ -54,7 +55,8 @@ const obstacleMessages = {
 };
 
 const movementAdvice = {
-  "exceeds-debt": "No more is owed. If the money is also for other orders, record their parts there.",
+  "exceeds-debt":
+    "No more is owed. If the money is also for other orders, record their parts there. Return any excess to the buyer, and record neither its arrival nor its return.",
   "provider-refunds":
     'The payment provider is to refund the rest, and may have done so. To pay a refund yourself, correct it with "paidElsewhere": true before the provider makes it.',
   "exceeds-movements":
@@ -123,9 +125,9 @@ export const api = featureApi({
       changes: { commands: ["move-money"], counter: orderChangeCounter },
       handle: (call) =>
         withPurchase(call, async (found, reads) => {
-          const { note: _, movement: __, version, correction, ...fields } = call.body;
-          const method = correction ? call.body.movement?.method : fields.formerMethod;
-          const sign = Math.sign(correction ? -fields.amountMinor : fields.amountMinor);
+          const { note: _, movement, version, correction, ...fields } = call.body;
+          const corrected = correction ? movement.method : fields.formerMethod;
+          const sign = bookedSign(call.body);
           submitOrDryRun(call, {
             kind: "move-money",
             order: call.parameter,
@@ -133,9 +135,10 @@ export const api = featureApi({
             sharers: await readSharers(reads, found),
             blockedPayments: found.blockedPayments ?? [],
             ...fields,
+            method: movement.method,
             ...(version !== undefined && { purchaseVersion: version }),
             ...(correction && { correction }),
-            ...(method && { bookedMinor: await readBookedAmount(reads, found.states, method, sign) }),
+            ...(corrected && { bookedMinor: await readBookedAmount(reads, found.states, corrected, sign) }),
           });
         }),
     }),

@@ -220,3 +220,24 @@ test("a correction needs an entry of its method and direction, and uses that ent
   });
   await fc.assert(property, { numRuns: byDepth(15, 50, 500) });
 });
+
+test("of simultaneous corrections without a precondition, only those pass that the entries of their method cover", async (t) => {
+  const { add, ok, send } = await shopFor(t);
+  await add("Vase", { quantity: 2, priceMinor });
+  await ok("POST /orders", { name: "Vase", quantity: 1, paid: "elsewhere", movement: { method: "cash" } });
+  await ok("POST /orders", { name: "Vase", quantity: 1, paid: "unpaid" });
+  for (const method of ["cash", "bank"]) await ok("POST /orders/1/movements", { amountMinor: 50, method });
+  for (const [order, body] of [
+    [0, { amountMinor: 100, method: "bank", formerMethod: "cash" }],
+    [1, { amountMinor: -50, method: "cash", correction: true }],
+  ] as const) {
+    const request = `POST /orders/${order}/movements`;
+    assert.equal((await send(`${request}?dryRun=true`, body)).error, undefined);
+    const replies = await Promise.all([1, 2, 3].map(() => send(request, body)));
+    assert.deepEqual(
+      replies.flatMap(({ error }) => error?.obstacle ?? []),
+      ["exceeds-movements", "exceeds-movements"],
+    );
+    assert.equal((await send(`${request}?dryRun=true`, body)).error.availableMinor, 0);
+  }
+});

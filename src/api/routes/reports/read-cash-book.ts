@@ -110,18 +110,19 @@ async function readRows(
   return formerMethod ? [{ ...booked, amountMinor: -amountMinor, method: formerMethod }, booked] : [booked];
 }
 
-/** Yields the rows of one order. */
+/** Yields the rows of one order, except those of movements that were recorded by themselves. */
 async function* readRowsOfOrder(reads: TableReads, state: OrderState): AsyncGenerator<CashBookRow, void> {
   const order = state.order.number;
   for (let after: number | undefined = 0; after !== undefined; ) {
     const { rows, next } = await reads.readSelectedChanges({ order }, after, requestLimits.pageMax);
     for (const candidate of rows.filter(({ position }) => position <= reads.position).flatMap(candidatesIn))
-      if (candidate.order === order) yield* await readRows(reads, candidate, state);
+      if (candidate.order === order && candidate.change.kind !== "money-moved")
+        yield* await readRows(reads, candidate, state);
     after = next;
   }
 }
 
-/** Adds up what came in (`sign` 1) or went out (-1) for these orders by one method, less what movements have corrected. */
+/** Adds up what the payments and refunds of these orders have brought in (`sign` 1) or paid out (-1) by one method. */
 export async function readBookedAmount(
   reads: TableReads,
   states: readonly OrderState[],
@@ -130,13 +131,9 @@ export async function readBookedAmount(
 ): Promise<number> {
   let bookedMinor = 0;
   for (const state of states)
-    for await (const { position, amountMinor = 0, method: booked } of readRowsOfOrder(reads, state)) {
-      const moved = eventsOfKind(state, "money-moved").find((event) => event.position === position);
-      const isReversal = moved?.correction ?? moved?.formerMethod === booked;
-      if (booked === method && Math.sign(amountMinor) === (isReversal ? -sign : sign))
-        bookedMinor += sign * amountMinor;
-    }
-  return Math.max(0, bookedMinor);
+    for await (const row of readRowsOfOrder(reads, state))
+      if (row.method === method) bookedMinor += Math.max(0, sign * (row.amountMinor ?? 0));
+  return bookedMinor;
 }
 
 /**
