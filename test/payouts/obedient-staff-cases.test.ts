@@ -377,12 +377,15 @@ test("a cancelled copy that is restated as unpaid is resolved only if its paymen
 test("one transfer for two invoices is split between them, and nothing is given back", async (t) => {
   const { shop, truth, staff } = await teapotOrder(t, "unpaid");
   const transfer = () => staff.recordMoney({ amountMinor: 8_200, method: "bank" });
-  await assert.rejects(transfer(), /Enter €6400 here, .* None is known, so check the amount/);
+  await assert.rejects(
+    transfer(),
+    /Enter €6400 here, .* None is known, so check the amount.* transfer that back, and record it neither in nor out/,
+  );
   const other = { name: "cup", quantity: 1, paid: "unpaid" };
   await shop.ok("POST /orders", { ...other, customer: "somebody else" });
   const { number } = await shop.ok("POST /orders", { ...other, customer: truth.customer });
   await assert.rejects(transfer(), {
-    message: `The buyer owes only €6400 here. Enter €6400 here, and the rest on the buyer's other open orders: #${number} (€1800).`,
+    message: `The buyer owes only €6400 here. Enter €6400 here, and the rest on the buyer's other open orders: #${number} (€1800). If any of it pays no order, transfer that back, and record it neither in nor out. Your bank account then agrees with the cash book.`,
   });
 });
 

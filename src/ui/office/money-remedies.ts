@@ -106,12 +106,19 @@ async function refusalText(
   if (obstacle === "exceeds-movements")
     return `At most ${available} can be ${correction || formerMethod ? "corrected. Check the entry's direction, amount and method in the cash book" : "entered here"}. A refund or a payment that was entered in its own dialog is taken back there, with “Correct” or “Edit payment”.`;
   if (amountMinor > 0) {
-    const here =
+    const [here, rest] =
       availableMinor > 0
-        ? `The buyer owes only ${available} here. Enter ${available} here, and`
-        : "The buyer owes nothing here. Enter";
+        ? [`The buyer owes only ${available} here. Enter ${available} here, and`, "rest"]
+        : ["The buyer owes nothing here. Enter", "money"];
     const others = await otherDebts(tools, order);
-    return `${here} the ${availableMinor > 0 ? "rest" : "money"} on the buyer's other open orders${others ? `: ${others}.` : ". None is known, so check the amount, and whose order it pays."}${order.refundedMinor ? " If they have paid the total from before its refunds, say so under “Edit payment” instead." : ""}`;
+    return [
+      `${here} the ${rest} on the buyer's other open orders${others ? `: ${others}.` : ". None is known, so check the amount, and whose order it pays."}`,
+      order.refundedMinor &&
+        "If they have paid the total from before its refunds, say so under “Edit payment” instead.",
+      `If any of it pays no order, ${method === "cash" ? "hand that back as change" : "transfer that back"}, and record it neither in nor out. Your ${method === "cash" ? "till" : "bank account"} then agrees with the cash book.`,
+    ]
+      .filter(Boolean)
+      .join(" ");
   }
   const rest = `under “Refund”, as paid back ${methodLabels[method]}`;
   if (availableMinor > 0)
