@@ -19,6 +19,7 @@ const forwardedResponseHeaders = [
   "content-type",
   "bazaar-position",
   "idempotency-key",
+  "idempotent-replayed",
   "server-timing",
   "age",
   "x-cache",

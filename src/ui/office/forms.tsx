@@ -181,7 +181,7 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   const [review, setReview] = useState<PreparedChange>();
   /** The reviews that may have been saved, by the form's values. Reviewing those again could make a second request. */
   const sent = useRef(new Map<string, PreparedChange>()).current;
-  /** Whether a write has lost its reply. Closing forgets its key, so that entering it again would do it twice. */
+  /** Whether a write has lost its reply. Closing forgets the key of all but a new order, so staff are warned. */
   const isInDoubt = useRef(false);
   const summary = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {

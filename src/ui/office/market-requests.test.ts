@@ -43,9 +43,11 @@ test("the back office retries a write with the same idempotency key until the ou
   );
 });
 
-test("a write that is edited after lost replies takes effect once, and tells which form of it did", async (t) => {
+test("an order that is edited or entered anew after lost replies is placed once, and tells which form of it did", async (t) => {
   const fates = fc.constantFrom("answered", "request lost", "reply lost");
-  const tries = fc.array(fc.tuple(fc.constantFrom("ada", "ben", "sold out", "malformed"), fates));
+  const tries = fc.array(
+    fc.tuple(fc.constantFrom("ada", "ben", "sold out", "malformed"), fates, fc.boolean()),
+  );
   const fetched = t.mock.method(globalThis, "fetch");
   const property = fc.asyncProperty(tries, fc.infiniteStream(fates), async (drawn, laterFates) => {
     const [bodiesByKey, saved] = [new Map<string, string>(), [] as string[]];
@@ -66,8 +68,12 @@ test("a write that is edited after lost replies takes effect once, and tells whi
       return reply;
     });
     const { request, beginAttempt } = createMarketApi("/", "secret");
-    beginAttempt();
-    for (const [name, fate] of [...drawn, ["eve", undefined] as const]) {
+    let close = beginAttempt();
+    for (const [name, fate, isNewDialog] of [...drawn, ["eve", undefined, true] as const]) {
+      if (isNewDialog) {
+        close();
+        close = beginAttempt();
+      }
       const first = [fate];
       nextFate = () => (fate === undefined ? "answered" : (first.pop() ?? laterFates.next().value));
       const told = await request("POST", "orders", { name }).then(
@@ -79,4 +85,26 @@ test("a write that is edited after lost replies takes effect once, and tells whi
     assert.fail("a valid write that gets every answer is saved");
   });
   await fc.assert(property, { seed: testSeed, numRuns: 300 });
+});
+
+test("an equal order in a later dialog is reported as the earlier one if that was saved, and the next is a new one", async (t) => {
+  const keys: (string | null)[] = [];
+  t.mock.method(globalThis, "fetch", async (_: string, { headers }: RequestInit) => {
+    const key = new Headers(headers).get("idempotency-key");
+    const isReplayed = keys.includes(key);
+    if (!isReplayed && keys.push(key) === 1) throw new TypeError("Failed to fetch");
+    return Response.json(
+      { data: keys.indexOf(key) },
+      { headers: isReplayed ? { "idempotent-replayed": "true" } : {} },
+    );
+  });
+  const { request, beginAttempt } = createMarketApi("/", "secret");
+  const enter = () => {
+    const close = beginAttempt();
+    return request("POST", "orders", { name: "Mug" }).finally(close);
+  };
+  await assert.rejects(enter(), /not known whether this was done/);
+  beginAttempt()();
+  await assert.rejects(enter(), (error) => error instanceof SavedEarlierError && error.data === 0);
+  assert.equal((await enter()).data, 1);
 });

@@ -11,7 +11,12 @@ const requestTimeoutMs = 15_000;
 interface UnsettledWrite {
   readonly key: string;
   readonly contents: Set<string | undefined>;
+  /** Set if the dialog that first sent it is closed. */
+  isInherited?: true;
 }
+
+/** Its key outlasts its dialog, because no page shows staff whether the new order exists before they enter it again. */
+const orderPlacing = "POST orders";
 
 function noAnswerError(method: string, path: string, isFile: boolean): RequestRefusedError {
   if (method === "GET" || path.includes("dryRun=true"))
@@ -33,7 +38,7 @@ export function createMarketApi(
     path: string,
     content?: string | Blob,
     key?: string,
-  ): Promise<Reply<Data>> => {
+  ): Promise<Reply<Data> & { readonly isReplayed: boolean }> => {
     const isFile = content instanceof Blob;
     const headers: Record<string, string> = { authorization: `Bearer ${secret}` };
     if (content !== undefined) headers["content-type"] = isFile ? "text/csv" : "application/json";
@@ -52,7 +57,9 @@ export function createMarketApi(
     // so its outcome is unknown.
     if (method !== "GET" && !response.ok && !isBazaarError(answer?.error, response.status))
       throw noAnswerError(method, path, isFile);
-    if (response.ok) return { ...answer, position: Number(response.headers.get("bazaar-position")) };
+    const isReplayed = response.headers.has("idempotent-replayed");
+    if (response.ok)
+      return { ...answer, isReplayed, position: Number(response.headers.get("bazaar-position")) };
     onRefusal?.(response.status);
     if (response.status >= 500 && response.status !== 503) throw noAnswerError(method, path, isFile);
     throw new RequestRefusedError(
@@ -61,11 +68,12 @@ export function createMarketApi(
   };
   /** The open dialog's writes whose outcome is unknown, by method and path. `beginAttempt` creates the map. */
   let unsettled: Map<string, UnsettledWrite> | undefined;
+  let unsettledOrder: UnsettledWrite | undefined;
   const request = async <Data>(method: string, path: string, body?: object): Promise<Reply<Data>> => {
     if (method === "GET" || body instanceof Blob) return await send(method, path, body as Blob | undefined);
     const [writes, name] = [path.includes("dryRun=true") ? undefined : unsettled, `${method} ${path}`];
     const content = body && JSON.stringify(body);
-    const write = writes?.get(name) ?? { key: crypto.randomUUID(), contents: new Set() };
+    const write: UnsettledWrite = writes?.get(name) ?? { key: crypto.randomUUID(), contents: new Set() };
     writes?.set(name, write);
     const earlier = [...write.contents].filter((each) => each !== content);
     write.contents.add(content);
@@ -77,7 +85,8 @@ export function createMarketApi(
       );
       if (!(reply instanceof RequestRefusedError)) {
         writes?.delete(name);
-        if (each !== content) throw new SavedEarlierError(reply.data);
+        if (each !== content || (write.isInherited && reply.isReplayed))
+          throw new SavedEarlierError(reply.data);
         return reply;
       }
       const { code = 500, reason } = reply.details;
@@ -95,8 +104,11 @@ export function createMarketApi(
   return {
     request,
     beginAttempt() {
-      unsettled = new Map();
+      const writes = new Map<string, UnsettledWrite>();
+      if (unsettledOrder) writes.set(orderPlacing, { ...unsettledOrder, isInherited: true });
+      unsettled = writes;
       return () => {
+        unsettledOrder = writes.get(orderPlacing);
         unsettled = undefined;
       };
     },

@@ -64,7 +64,7 @@ export function NewOrderDialog(): JSX.Element {
         if (data instanceof SavedEarlierError) {
           const { number } = data.data as Order;
           go(`/orders/${number}`);
-          return `Your earlier attempt has placed order #${number}. Your later edits were not saved, and no handover was, so check the order.`;
+          return `Your earlier attempt has placed order #${number}. Your later edits were not saved, and no handover was, so check the order. If you meant a further order, enter that again.`;
         }
         const goods = values.takesGoods ? await handOver(office, data, values.from) : "";
         go(`/orders/${data.number}`);

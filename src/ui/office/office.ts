@@ -36,7 +36,7 @@ export class RequestRefusedError extends Error {
   }
 }
 
-/** A write was edited after a lost reply, and its earlier form turns out to be saved. `data` is the reply to that. */
+/** A write was edited or entered anew after a lost reply, and its earlier form turns out to be saved. `data` is the reply to that. */
 export class SavedEarlierError extends Error {
   readonly data: unknown;
 
@@ -59,7 +59,7 @@ export interface MarketApi {
   /**
    * Call this when a dialog opens, to make its retries safe. A write with an unknown outcome is then repeated with the
    * same idempotency key, even if it was edited. Call the returned function when the dialog closes: after that, an
-   * identical request counts as a new write.
+   * identical request counts as a new write, unless it places an order.
    */
   beginAttempt(): () => void;
 }
