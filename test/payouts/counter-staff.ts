@@ -204,6 +204,43 @@ export class CounterStaff {
     this.met.add("corrected refund");
   }
 
+  /** Pays the last card refund from the till or the bank, without asking whether the provider has made it. */
+  async handOverRefund(): Promise<void> {
+    const [last, method] = [this.#lastRefund, this.#method ?? "cash"];
+    if (last === undefined || last.method !== undefined) return;
+    const { refundId } = (await this.#shop.ok(`GET ${this.#path}`)).refunds.at(-1);
+    const [described, move] = this.#handOver(-last.amountMinor, method);
+    await this.#record(
+      `${this.#path}/refunds/correct`,
+      { refundId, paidElsewhere: true, ...described },
+      move,
+    );
+    this.#lastRefund = { ...last, method };
+    this.met.add("card refund handed over");
+  }
+
+  /** Enters cash that never came, if the market accepts it, and takes the entry back. */
+  async mistakeCash(amountMinor: number): Promise<void> {
+    const [path, entry] = [`${this.#path}/movements`, { amountMinor, method: "cash" }];
+    if (await this.#send(path, entry, () => {})) return;
+    await this.#meanwhile();
+    await this.#record(path, { ...entry, amountMinor: -amountMinor, correction: true }, () => {});
+    this.met.add("cash taken back");
+  }
+
+  /** The buyer sends this much more than they owe. Staff record what the refusal allows, and return the rest. */
+  async takeOverpayment(excessMinor: number, method: Method): Promise<void> {
+    const [{ books }, { balance }, path] = [this, await this.purchase(), `${this.#path}/movements`];
+    if (balance?.owedBy !== "buyer" || balance.providerRefundsMinor !== undefined) return;
+    const amountMinor = books.debtMinor + excessMinor;
+    books.gains[method] += amountMinor;
+    const refusal = await this.#shop.refused("movement-refused", `POST ${path}`, { amountMinor, method });
+    assert.deepEqual([refusal.obstacle, amountMinor - refusal.availableMinor], ["exceeds-debt", excessMinor]);
+    books.gains[method] -= excessMinor;
+    await this.#record(path, { amountMinor: refusal.availableMinor, method }, () => {});
+    this.met.add("overpayment");
+  }
+
   /** The buyer pays up to this much of an unpaid order by card. The market must accept that, because the card is charged. */
   async takeCard(mostMinor: number): Promise<void> {
     const [number, chargeMinor = 0] = [...this.#unpaid].at(-1) ?? [];
@@ -256,15 +293,18 @@ export class CounterStaff {
     }
   }
 
-  /** Makes the card refunds that are due. Unless the balance then names the right debt, records what the provider holds. */
-  async refundInDashboard(): Promise<void> {
+  /**
+   * Makes the card refunds that are due. Unless the balance then names the right debt, or staff forget it, records what
+   * the provider holds.
+   */
+  async refundInDashboard(isMarked: boolean): Promise<void> {
     const { books } = this;
     const { balance, version, providerBalanceMinor } = await this.purchase();
     const { owedBy, providerRefundsMinor: totalMinor } = present(balance, "a balance");
     if (owedBy !== "unknown" && totalMinor === undefined) return;
     const lacking = (): number => present(providerBalanceMinor, "the provider's balance") - books.heldMinor;
     books.refundInDashboard(totalMinor === undefined ? -lacking() : totalMinor - books.refundedMinor);
-    if (owedBy !== "unknown" && totalMinor === books.refundedMinor) return;
+    if (!isMarked || (owedBy !== "unknown" && totalMinor === books.refundedMinor)) return;
     const found =
       lacking() < 0
         ? { outcome: "refused", reason: "exceeds-payments" }

@@ -6,6 +6,7 @@
  * 4. No program pays more than is due. So it pays nothing twice, and nothing that staff have handed over.
  * 5. Movements and card refunds alone make buyer and shop even, and take the purchase off the list.
  * 6. A movement is accepted only up to the debt that the provider's refunds leave, and never during a transfer.
+ * 7. If nothing is owed, the next change leaves the balance known, unless a debt of the shop was ever set off against a new charge.
  */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -37,6 +38,7 @@ const acts = fc.record({
       weight: 8,
       arbitrary: fc.constantFrom("in", "in", "card", "out", "refund", "refund", "exchange", "correct"),
     },
+    { weight: 3, arbitrary: fc.constantFrom("mistake", "overpay", "hand over") },
     { weight: 1, arbitrary: fc.constantFrom("return", "cancel") },
   ),
   item: items,
@@ -46,6 +48,8 @@ const acts = fc.record({
   fate: fc.constantFrom<Fate>("paid", "paid", "failed", "refused", "reply lost", "request lost"),
   /** Whether the program, or staff in the dashboard, get to this act before the next. */
   isPaidOut: fc.boolean(),
+  /** Whether staff then record what they have done in the dashboard. */
+  isMarked: fc.boolean(),
 });
 type Act = typeof acts extends fc.Arbitrary<infer Value> ? Value : never;
 
@@ -64,7 +68,9 @@ const act = (kind: Act["kind"], amount: Act["amount"], fate: Fate = "paid"): Act
   method: "cash",
   manner: plain("later"),
   isPaidOut: true,
+  isMarked: true,
 });
+const unmarkedRefund: Act = { ...act("refund", 2_000), isMarked: false };
 
 /** Histories that few draws would miss. Each says how the teapot is paid at first, and what follows. */
 const knownHistories: readonly (readonly [Manner["way"], ...Act[]])[] = [
@@ -78,6 +84,10 @@ const knownHistories: readonly (readonly [Manner["way"], ...Act[]])[] = [
   ],
   ["later", act("in", 2_000), act("cancel", 100), act("out", 2_000)],
   ["card", act("refund", 2_000, "failed"), act("out", 500), act("refund", 1_000), act("out", 2_000)],
+  ["card", act("refund", 2_000, "failed"), act("out", 2_000), act("refund", 1_000)],
+  ["later", act("mistake", 2_000), act("card", 4_600), act("overpay", 1_000)],
+  ["card", unmarkedRefund, act("correct", 100)],
+  ["card", act("refund", 500), unmarkedRefund, act("hand over", 100)],
   ["card", act("refund", 2_000, "reply lost"), act("out", 2_000)],
   ["card", act("refund", 2_000), act("correct", 1_000)],
   ["card", act("refund", 2_000), act("correct", 100), act("in", 1_000), act("cancel", 100)],
@@ -90,6 +100,8 @@ const knownHistories: readonly (readonly [Manner["way"], ...Act[]])[] = [
     act("card", 2_000),
   ],
 ];
+
+const promptly = { fate: "paid", isPaidOut: true, isMarked: true } as const;
 
 class PageEnd extends Error {}
 class ProviderOutage extends Error {}
@@ -122,7 +134,8 @@ class History {
   readonly staff: CounterStaff;
   readonly #stage: Stage;
   readonly #startMs: number;
-  #act: Pick<Act, "fate" | "isPaidOut"> = { fate: "paid", isPaidOut: true };
+  #act: Pick<Act, keyof typeof promptly> = promptly;
+  #hasSetOff = false;
 
   constructor(stage: Stage, day: number, isTaxed: boolean) {
     [this.#stage, this.#startMs] = [stage, Date.parse("2026-12-29") + day * dayMs];
@@ -152,7 +165,7 @@ class History {
 
   async #payOut(): Promise<void> {
     if (this.#stage.program) await this.#runProgram();
-    else if (this.#act.isPaidOut) await this.staff.refundInDashboard();
+    else if (this.#act.isPaidOut) await this.staff.refundInDashboard(this.#act.isMarked);
   }
 
   async #isListed(): Promise<boolean> {
@@ -162,8 +175,8 @@ class History {
     return purchases.length > 0;
   }
 
-  /** Checks laws 2 and 3. */
-  async #checkPurchase(): Promise<void> {
+  /** Checks laws 2 and 3. Returns whether the balance is known. */
+  async #checkPurchase(): Promise<boolean> {
     const { books } = this.staff;
     const { balance, providerBalanceMinor } = await this.staff.purchase();
     assert.equal(
@@ -173,12 +186,13 @@ class History {
     );
     if (books.debtMinor !== 0) assert.ok(await this.#isListed(), `a debt of ${books.debtMinor} is listed`);
     const { owedBy, amountMinor = 0, providerRefundsMinor } = present(balance, "a balance");
-    if (owedBy === "unknown" && providerRefundsMinor === undefined) return;
+    if (owedBy === "unknown" && providerRefundsMinor === undefined) return false;
     assert.equal(
       owedBy === "shop" ? -amountMinor : amountMinor,
       books.debtMinor + (providerRefundsMinor ?? books.refundedMinor) - books.refundedMinor,
       JSON.stringify(balance),
     );
+    return true;
   }
 
   /** Checks law 1. */
@@ -194,11 +208,15 @@ class History {
 
   async #change({ kind, item, amount, method }: Act): Promise<unknown> {
     const { staff } = this;
-    if (kind === "in") return await staff.tryMovement(amount, method === "chargeback" ? "cash" : method);
+    const methodIn = method === "chargeback" ? "cash" : method;
+    if (kind === "in") return await staff.tryMovement(amount, methodIn);
+    if (kind === "overpay") return await staff.takeOverpayment(amount, methodIn);
+    if (kind === "mistake") return await staff.mistakeCash(amount);
     if (kind === "out") return await staff.tryMovement(-amount, method);
     if (kind === "card") return await staff.takeCard(amount);
     if (staff.valueMinor === 0) return;
     if (kind === "exchange") return await staff.exchange(item);
+    if (kind === "hand over") return await staff.handOverRefund();
     // The smallest amount stands for a withdrawal.
     if (kind === "correct") return await staff.correctRefund(amount === 100 ? 0 : amount);
     if (kind === "refund") return amount < staff.valueMinor && (await staff.refund(amount));
@@ -207,8 +225,15 @@ class History {
 
   async perform(act: Act): Promise<void> {
     [this.#act, this.staff.manner] = [act, act.manner];
+    const { books } = this.staff;
+    const [{ debtMinor, chargeMinor }, { balance }] = [books, await this.staff.purchase()];
     await this.#change(act);
-    await this.#checkPurchase();
+    this.#hasSetOff ||= debtMinor < 0 && books.chargeMinor > chargeMinor;
+    const isKnown = await this.#checkPurchase();
+    // A program that runs between an act's requests may find something new.
+    const isOneStep = !act.manner.losesReplies && !act.manner.omitsFields;
+    if (balance?.owedBy === "nobody" && isOneStep && !this.#hasSetOff)
+      assert.ok(isKnown, "the balance is known");
     await this.#payOut();
     await this.#checkPurchase();
     if (act.kind === "out") await this.#checkCashBook();
@@ -216,7 +241,7 @@ class History {
 
   /** Checks law 5. */
   async finish(method: Method): Promise<void> {
-    this.#act = { fate: "paid", isPaidOut: true };
+    this.#act = promptly;
     await this.#payOut();
     if (await this.staff.evenOut(method)) await this.#payOut();
     await this.#checkCashBook();
@@ -277,6 +302,7 @@ async function checkLaws(
 const everywhere = [
   ...["cash in", "bank in", "cash out", "bank out", "chargeback out", "a part by card"],
   ...["corrected amount", "corrected method", "corrected refund", "exceeds-debt", "provider-refunds"],
+  ...["cash taken back", "overpayment", "card refund handed over"],
   ...["lost reply", "no paidElsewhere", "no adjustments"],
 ];
 const transfers = ["paid", "failed", "refused", "reply lost", "request lost"].map(

@@ -80,6 +80,12 @@ const paymentMutants: MutantTable = {
     from: "reference,\n    adjustments,",
     to: "reference,",
   },
+  "movement-beyond-the-debt": {
+    rule: "no more money moves than is owed",
+    file: "features/orders/movements.ts",
+    from: "Math.abs(amountMinor) > availableMinor",
+    to: "false",
+  },
   "refund-a-cent-too-large": {
     rule: "a refund without goods never exceeds the payment",
     file: "features/orders/amendments.ts",

@@ -34,12 +34,13 @@ test("a second payment is refused and recorded, although the first confirmation 
   assert.deepEqual(await refusedPayments(), ["pay-2"]);
 });
 
-test("a confirmation that repeats the hold's reference, or comes from a stranger, names no payment", async (t) => {
+test("a confirmation that keeps or repeats the hold's reference, or comes from a stranger, names no payment", async (t) => {
   const token = "the-shop-s-token";
   const { ok } = await shopFor(t, { token });
   const asShop = { authorization: `Bearer ${token}` };
   for (const [reference, caller] of [
     ["basket-1", asShop],
+    [undefined, asShop],
     ["a stranger's text", {}],
   ] as const) {
     const { id } = await ok("POST /holds", { name: "FishCo", quantity: 1, reference: "basket-1" });
