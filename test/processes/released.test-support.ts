@@ -14,6 +14,7 @@ import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { latestRules } from "../../src/app/schema.ts";
 import { currentDataDirectory } from "../../src/processes/supervisor/data-directory/successor.ts";
+import { type Listed, type NewNeeds, withoutNewNeeds } from "../frozen/listed-purchases.test-support.ts";
 
 /** Identifies the test data of one released version: the part after `format-` in its folder's name in test/released. */
 export type ReleasedFormat = number | `${number}-${string}`;
@@ -146,18 +147,27 @@ async function assertCashBookMatchesRelease(url: string, expected: ReleasedPage)
   assert.deepEqual(pickExpectedFields(expected.data, rows), expected.data, url);
 }
 
-/** The list of purchases has grown since. It must still have each purchase that the release listed, with its figures. */
-async function assertPurchasesMatchRelease(url: string, expected: ReleasedPage): Promise<void> {
-  const recorded = expected.data as readonly { readonly orders: readonly number[] }[];
-  const [address, found] = [new URL(url), [] as unknown[]];
+/** Keyed by format. */
+const newNeeds: Readonly<Record<number, NewNeeds>> = {};
+
+/** Compares the list of purchases with a recorded page that had all of them. A page can end early at its time limit. */
+async function assertPurchasesMatchRelease(
+  url: string,
+  expected: ReleasedPage,
+  format: ReleasedFormat,
+): Promise<void> {
+  const [address, recorded, listed] = [new URL(url), expected.data as readonly Listed[], [] as Listed[]];
   for (;;) {
     const { data, next } = JSON.parse((await call(address.href)).body);
-    for (const each of data)
-      if (recorded.some(({ orders }) => orders[0] === each.orders[0])) found.push(each);
+    listed.push(...data);
     if (next === undefined) break;
     address.searchParams.set("before", next);
   }
-  assert.deepEqual(pickExpectedFields(recorded, found), recorded, url);
+  assert.deepEqual(
+    pickExpectedFields(recorded, withoutNewNeeds(listed, recorded, newNeeds[format] ?? {})),
+    recorded,
+    url,
+  );
 }
 
 export async function assertRecordedReplies({ url }: Market, format: ReleasedFormat): Promise<void> {
@@ -177,17 +187,13 @@ export async function assertRecordedReplies({ url }: Market, format: ReleasedFor
       continue;
     }
     if (path.startsWith("/purchases")) {
-      await assertPurchasesMatchRelease(`${url}${path}`, reply as ReleasedPage);
+      await assertPurchasesMatchRelease(`${url}${path}`, reply as ReleasedPage, format);
       continue;
     }
     const given = { method, ...(body !== undefined && { body }), ...(key !== undefined && { key }) };
     const answer = await call(`${url}${path}`, given);
     const what = `${method} ${path} ${key ?? ""}`;
-    const shown = JSON.parse(answer.body);
-    // No release has shown outcomes in an order's history.
-    if (path.endsWith("/history"))
-      shown.data = shown.data.filter(({ kind }: { kind: string }) => kind !== "payout-recorded");
-    assert.deepEqual(pickExpectedFields(reply, shown), reply, what);
+    assert.deepEqual(pickExpectedFields(reply, JSON.parse(answer.body)), reply, what);
     assert.equal(answer.status, status, what);
     if (key !== undefined) assert.equal(answer.headers.get("idempotent-replayed"), "true", what);
   }

@@ -20,6 +20,7 @@ import { combinePendingEffects } from "../../../src/market/core/write-set.ts";
 import { StoredRowCache } from "../../../src/market/state/stored-rows.ts";
 import { linePartsOf } from "../../../src/market/tables/order-line.ts";
 import { computeWriteSet } from "../../../src/processes/replica/affected-items.ts";
+import { type Listed, type NewNeeds, withoutNewNeeds } from "../listed-purchases.test-support.ts";
 import { replay, withoutRemovedTables } from "../replay.test-support.ts";
 import { kindsWithoutSuccess, listOutcomes, readViews } from "./observe.test-support.ts";
 import { entriesOf, readRecordings } from "./recordings.test-support.ts";
@@ -83,24 +84,8 @@ const withoutDroppedExchanges = (path: string, view: unknown): unknown =>
     ? view.filter((row) => !(["94", "195"].includes(row.order_number) && row.kind.endsWith("return")))
     : view;
 
-/**
- * The reasons for which a purchase is listed now, where the release gave another: a buyer's debt instead of a card refund
- * that is not due, and an exchange's unstated difference instead of an outdated outcome.
- */
-const changedNeeds = ["unconfirmed → shortfall", "exceeds-payments → no-payment"];
-
-/** The list of purchases has grown since. It must still have each purchase that the release listed, with its figures. */
-function withoutNewlyListed(path: string, view: unknown, recorded: unknown): unknown {
-  if (!path.startsWith("/purchases") || !Array.isArray(view) || !Array.isArray(recorded)) return view;
-  const listed = new Map(recorded.map((purchase) => [purchase.orders[0], purchase]));
-  return view.flatMap((purchase) => {
-    const then = listed.get(purchase.orders[0]);
-    if (then === undefined) return [];
-    // A mere debt had no `need`.
-    const isChanged = !then.need || changedNeeds.includes(`${then.need?.reason} → ${purchase.need?.reason}`);
-    return isChanged ? { ...purchase, need: then.need } : purchase;
-  });
-}
+/** Keyed by the rules of the release. */
+const newNeeds: Readonly<Record<number, NewNeeds>> = {};
 
 const recordings = readRecordings();
 
@@ -133,7 +118,10 @@ for (const [i, recording] of recordings.entries()) {
       const views = await readViews(entries, paths);
       for (const path of paths) {
         const [now, then] = [views, recording.views].map((all) => withoutDroppedExchanges(path, all[path]));
-        assertSameExceptNewFields(withoutNewlyListed(path, now, then), then, path, rules);
+        const comparable = path.startsWith("/purchases")
+          ? withoutNewNeeds(now as Listed[], then as Listed[], newNeeds[rules] ?? {})
+          : now;
+        assertSameExceptNewFields(comparable, then, path, rules);
       }
     },
   );
@@ -143,12 +131,12 @@ longTest(
   "a replica admits each recorded command under its rules, loads its rows, foresees its items, and can print it",
   () => {
     const [market, stored] = [emptyMarket(), new StoredRowCache(schema)];
+    const early: object[] = [];
     for (const batch of entriesOf(recordings).map(decodeBatch)) {
       const command = present(batch.commands[0], "a command");
       const text = commandText(command);
-      // An old recording has an empty actor, which marks a stranger only under newer rules.
-      const { by: _, ...withoutActor } = command;
-      assert.ok(requiredRules(withoutActor) <= market.rules.version, `${text} needs newer rules`);
+      if (requiredRules(command) > market.rules.version)
+        early.push({ text, by: command.by, rules: market.rules.version });
       assert.ok(estimateCommandWork(command, market) >= 0, text);
       const { orders = [], journal = [] } = schema.kindOf(command).loads(command);
       const lines = orders.flatMap((number) => stored.order(number)?.order.lines ?? []);
@@ -168,5 +156,7 @@ longTest(
         assert.ok(foreseen.all || foreseen.items.has(id) || id > itemCount, `${text} changes item ${id}`);
       assert.doesNotMatch(`${text}: ${replies.map(replyText)}`, /undefined|NaN|\[object/);
     }
+    // An old recording has an empty actor, which marks a stranger only under newer rules.
+    assert.deepEqual(early, []);
   },
 );
