@@ -196,9 +196,11 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
   await t.test("an order that is entered again after a lost reply and Close is placed once", async () => {
     const enter = async (): Promise<void> => {
       await page.getByRole("button", { name: "Create order" }).click();
-      await dialog.getByLabel("Items").fill("Bowl");
-      await dialog.getByRole("option", { name: /Bowl/ }).click();
-      await fill({ Customer: "gus", "Tax on Bowl": "No tax", Paid: "cash" });
+      await dialog.getByLabel("Items", { exact: true }).fill("Bowl");
+      await page.keyboard.press("Enter");
+      await dialog.getByLabel("Units of Bowl").waitFor();
+      await dialog.locator("[name=paid]").selectOption("cash");
+      await fill({ Customer: "gus", "Tax on Bowl": "No tax" });
       await press("Review");
       await press("Create order");
     };
