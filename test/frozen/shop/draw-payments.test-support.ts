@@ -179,7 +179,10 @@ const moveMoney: Step = (shop, order) =>
     ...shop.pick([{}, {}, {}, { correction: true }, { formerMethod: "unspecified" }]),
     sharers: [],
     blockedPayments: [],
-    by: { movement: shop.pick([{ method: "cash" }, { method: "bank", reference: `RF-${order}` }]) },
+    ...shop.pick([
+      { method: "cash", by: { movement: { method: "cash" } } },
+      { method: "bank", by: { movement: { method: "bank", reference: `RF-${order}` } } },
+    ]),
   });
 
 /** Places orders that say how they are paid, and moves money between their refunds, payments and payouts. */
