@@ -16,6 +16,7 @@ import {
 } from "../../../src/app/schema.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { longTest } from "../../../src/lib/depth.test-support.ts";
+import { isStranger } from "../../../src/market/changes/stranger.ts";
 import { combinePendingEffects } from "../../../src/market/core/write-set.ts";
 import { StoredRowCache } from "../../../src/market/state/stored-rows.ts";
 import { linePartsOf } from "../../../src/market/tables/order-line.ts";
@@ -84,8 +85,28 @@ const withoutDroppedExchanges = (path: string, view: unknown): unknown =>
     ? view.filter((row) => !(["94", "195"].includes(row.order_number) && row.kind.endsWith("return")))
     : view;
 
-/** Keyed by the rules of the release. */
-const newNeeds: Readonly<Record<number, NewNeeds>> = {};
+const unpaidSince14 = [460, 461, 465, 466, 467, 469, 471, 477, 479];
+
+/**
+ * Keyed by the rules of the release. It had no need for a plain debt, or for a shared payment without a refund, and
+ * listed a card refund only on request. Order 79 has a withdrawn card refund, and order 443 an unstated difference.
+ */
+const newNeeds: Readonly<Record<number, NewNeeds>> = {
+  13: { shared: [191, 339, 360], shortfall: [356], unconfirmed: [338] },
+  14: {
+    shared: [191, 339, 360, 422, 441],
+    shortfall: unpaidSince14,
+    unconfirmed: [79, 338],
+    "no-payment": [443],
+  },
+  15: {
+    shared: [191, 339, 360, 441, 544, 589],
+    shortfall: [4, ...unpaidSince14, 563, 564, 568, 569, 570, 572, 574, 580, 582],
+    unconfirmed: [79, 338],
+    "no-payment": [443],
+    none: [556],
+  },
+};
 
 const recordings = readRecordings();
 
@@ -131,12 +152,13 @@ longTest(
   "a replica admits each recorded command under its rules, loads its rows, foresees its items, and can print it",
   () => {
     const [market, stored] = [emptyMarket(), new StoredRowCache(schema)];
-    const early: object[] = [];
     for (const batch of entriesOf(recordings).map(decodeBatch)) {
       const command = present(batch.commands[0], "a command");
       const text = commandText(command);
-      if (requiredRules(command) > market.rules.version)
-        early.push({ text, by: command.by, rules: market.rules.version });
+      // An old recording has an empty actor, which marks a stranger only under newer rules.
+      const { by, ...withoutActor } = command;
+      const admitted = isStranger(by) && !market.rules.marksStrangers ? withoutActor : command;
+      assert.ok(requiredRules(admitted) <= market.rules.version, `${text} needs newer rules`);
       assert.ok(estimateCommandWork(command, market) >= 0, text);
       const { orders = [], journal = [] } = schema.kindOf(command).loads(command);
       const lines = orders.flatMap((number) => stored.order(number)?.order.lines ?? []);
@@ -156,7 +178,5 @@ longTest(
         assert.ok(foreseen.all || foreseen.items.has(id) || id > itemCount, `${text} changes item ${id}`);
       assert.doesNotMatch(`${text}: ${replies.map(replyText)}`, /undefined|NaN|\[object/);
     }
-    // An old recording has an empty actor, which marks a stranger only under newer rules.
-    assert.deepEqual(early, []);
   },
 );
