@@ -147,8 +147,12 @@ async function assertCashBookMatchesRelease(url: string, expected: ReleasedPage)
   assert.deepEqual(pickExpectedFields(expected.data, rows), expected.data, url);
 }
 
-/** Keyed by format. */
-const newNeeds: Readonly<Record<number, NewNeeds>> = {};
+/** These releases listed a buyer's plain debt or an unconfirmed card refund only on request, if at all. */
+const newNeeds: Readonly<Partial<Record<ReleasedFormat, NewNeeds>>> = {
+  11: { shortfall: [7], unconfirmed: [12] },
+  12: { shortfall: [2, 3, 6, 8, 11] },
+  13: { shortfall: [5] },
+};
 
 /** Compares the list of purchases with a recorded page that had all of them. A page can end early at its time limit. */
 async function assertPurchasesMatchRelease(
