@@ -7,6 +7,7 @@
  * 5. Movements and card refunds alone make buyer and shop even, and take the purchase off the list.
  * 6. A movement is accepted only up to the debt that the provider's refunds leave, and never during a transfer.
  * 7. If nothing is owed, the next change leaves the balance known, unless a debt of the shop was ever set off against a new charge.
+ * 8. The provider is never asked to refund more than the shop has granted.
  */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -136,6 +137,8 @@ class History {
   readonly #startMs: number;
   #act: Pick<Act, keyof typeof promptly> = promptly;
   #hasSetOff = false;
+  /** The sum of all reductions of the charge. */
+  #grantedMinor = 0;
 
   constructor(stage: Stage, day: number, isTaxed: boolean) {
     [this.#stage, this.#startMs] = [stage, Date.parse("2026-12-29") + day * dayMs];
@@ -175,7 +178,7 @@ class History {
     return purchases.length > 0;
   }
 
-  /** Checks laws 2 and 3. Returns whether the balance is known. */
+  /** Checks laws 2, 3 and 8. Returns whether the balance is known. */
   async #checkPurchase(): Promise<boolean> {
     const { books } = this.staff;
     const { balance, providerBalanceMinor } = await this.staff.purchase();
@@ -186,6 +189,7 @@ class History {
     );
     if (books.debtMinor !== 0) assert.ok(await this.#isListed(), `a debt of ${books.debtMinor} is listed`);
     const { owedBy, amountMinor = 0, providerRefundsMinor } = present(balance, "a balance");
+    assert.ok((providerRefundsMinor ?? 0) <= this.#grantedMinor, `${providerRefundsMinor} was never granted`);
     if (owedBy === "unknown" && providerRefundsMinor === undefined) return false;
     assert.equal(
       owedBy === "shop" ? -amountMinor : amountMinor,
@@ -223,11 +227,13 @@ class History {
     return await staff.refund(kind);
   }
 
+  /** Checks law 7. */
   async perform(act: Act): Promise<void> {
     [this.#act, this.staff.manner] = [act, act.manner];
     const { books } = this.staff;
     const [{ debtMinor, chargeMinor }, { balance }] = [books, await this.staff.purchase()];
     await this.#change(act);
+    this.#grantedMinor += Math.max(0, chargeMinor - books.chargeMinor);
     this.#hasSetOff ||= debtMinor < 0 && books.chargeMinor > chargeMinor;
     const isKnown = await this.#checkPurchase();
     // A program that runs between an act's requests may find something new.
