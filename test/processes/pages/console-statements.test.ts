@@ -471,12 +471,12 @@ async function drawManualFaults(trial: Trial, see: See): Promise<void> {
       await eventually("an order", async () => (await witness.order("Tux")).status === 200, settleTimeoutMs);
     const row = await fault.cause(trial, system === "pygmy" ? "" : await leaderOf(trial), draw([2, 3, 4]));
     await heal(trial);
+    const isMarked = (): boolean =>
+      tierMarks(present(page.view().cluster, "a status")).some(
+        (each) => each.row === row && fault.mark.test(each.word),
+      );
+    await eventually(`a mark in row ${row} after ${history.join(", ")}`, isMarked, settleTimeoutMs);
     await check(trial);
-    const marks = tierMarks(present(page.view().cluster, "a status"));
-    assert.ok(
-      marks.some((each) => each.row === row && fault.mark.test(each.word)),
-      JSON.stringify({ history, row, marks }),
-    );
     await see("Tiers", new RegExp(`^(–|-?\\d+|buy \\d+ \\w+) .*${fault.mark.source}`));
     for (const name of Object.keys(lives)) if (lives[name] === "down") await act(trial, "start", name);
   }
