@@ -101,7 +101,7 @@ test("the `shop` and `verify` commands printed in your-own-server.md succeed aga
     "history.jsonl": historyPath,
   };
   let printed = "";
-  for (const [, line = ""] of guide.matchAll(/^npm run bazaar -- (.*)$/gm)) {
+  for (const [, line = ""] of guide.matchAll(/^bazaar (.*)$/gm)) {
     const words = line.split(" ").map((word) => (word.startsWith("http:") ? url : (local[word] ?? word)));
     const { code, stdout, stderr } = await bazaar(...words);
     assert.equal(code, 0, stderr);

@@ -186,5 +186,5 @@ export const blocksByPage: Readonly<
     aged,
   },
   "docs/internals/testing.md": { "test-runs": testRuns },
-  "docs/course/published-systems.md": { experiments },
+  "docs/course/experiments.md": { experiments },
 };

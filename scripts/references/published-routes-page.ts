@@ -134,7 +134,7 @@ function systemBlocks(system: DialectName): MarkdownBlocks {
 export function publishedRoutesPage(): MarkdownBlocks {
   return [
     "# Routes of the published systems",
-    "These are the requests, replies and files of each tier of the [published systems](../course/published-systems.md#exact-rules), as it runs with `--exact`. Use them to write [a tier of your own](../course/published-systems.md#a-tier-of-your-own).",
+    "These are the requests, replies and files of each tier of the [published systems](../course/published-systems.md#exact-rules), as it runs with `--exact`. Use them to write [a tier of your own](../course/your-own-server.md).",
     "Angle brackets stand for a value, which is a number unless it is in quotes. A field with a question mark may be missing. Lists and dictionaries are shown with one sample element. A body that is not JSON is plain text. A `<delta>` is added to the stock, and may be negative. A `<volume>` is the number of an item's units traded so far.",
     "Any request can also get one of these replies:",
     table([

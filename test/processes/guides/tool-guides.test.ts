@@ -124,10 +124,7 @@ test("docs/course/playground.md builds a playground with the stories that it lis
   const reader = await GuideReader.open(t);
   await reader.type(linkCheckout);
   const stories = (text: string) => present(text.match(/#story=[\w-]+/g)?.sort(), "stories");
-  assert.deepEqual(
-    stories(await reader.type(codeBlock("course/playground", "npm run playground"))),
-    stories(readGuide("course/playground")),
-  );
+  assert.deepEqual(stories(await reader.type("npm run playground")), stories(readGuide("course/playground")));
   await reader.type(codeBlock("course/playground", "--mutant").replace("/tmp/", ""));
   await reader.type("grep -q 'with the deliberate bug' broken.html");
 });
@@ -152,7 +149,7 @@ test("docs/course/published-systems.md#run-the-tiers-one-by-one starts five tier
   );
 });
 
-/** Types a page's `npm start` in a checkout. */
+/** Starts a market in a checkout. */
 async function startMarket(reader: GuideReader, command: string): Promise<void> {
   await reader.type(linkCheckout);
   await reader.start(command, /ready in/);
@@ -170,12 +167,12 @@ test("docs/reference/configuration.md starts a market with its flags, and a vari
   for (const line of [/min-access +shop/, /host +127\.0\.0\.2/]) assert.match(settings, line);
 });
 
-test("docs/course/published-protocols.md loses a confirmed order, shows a stale item, and gives one number twice", async (t) => {
+test("docs/course/published-protocols.md loses a confirmed order, shows a stale item, gives one number twice, and carries out an order twice", async (t) => {
   const reader = await GuideReader.open(t);
   const block = (text: string) => codeBlock("course/published-protocols", text);
   reader.replacements.set("/tmp/course", "course").set("curl", "curl -s -w '\\n'");
   const replies = async (text: string) => (await reader.type(block(text))).match(/^\{.*/gm) ?? [];
-  await startMarket(reader, block("npm start").replace(/\n.*/, ""));
+  await startMarket(reader, block("bazaar up").replace(/\n.*/, ""));
   const [, found, lost] = await replies("--stay-down");
   assert.match(`${found}\n${lost}`, /FishCo.*\n.*order not found/);
   const [before, placed, after] = await replies("--one-way");
@@ -183,14 +180,19 @@ test("docs/course/published-protocols.md loses a confirmed order, shows a stale 
   assert.equal(after, before);
   const both = (await replies("resume all")).join("\n");
   assert.match(both, /"transaction_number":(\d+),.*\n.*"transaction_number":\1,/);
+  const stock = async () =>
+    Number(/"quantity":(\d+)/.exec(await reader.type("curl http://127.0.0.1:8000/stocks/FishCo"))?.[1]);
+  const stockBefore = await stock();
+  await replies("cut leader frontend-1");
+  assert.equal(await stock(), stockBefore - 2);
 });
 
 const publishedSystems = readGuide("course/published-systems#exact-rules");
 const commandsIn = (text: string): string[] => text.match(/(?<=`)bazaar [^`]+/g) ?? [];
 
-test("the commands that docs/course/published-systems.md marks with a star work beside `npm start`", async (t) => {
+test("the commands that docs/course/published-systems.md marks with a star work beside `bazaar up`", async (t) => {
   const reader = await GuideReader.open(t);
-  await startMarket(reader, "npm start");
+  await startMarket(reader, "bazaar up");
   const commands = commandsIn(publishedSystems.match(/\\\* `[^|]*/g)?.join() ?? "");
   assert(commands.length > 15);
   const otherModes = /--mode lookup`, or ([^|]*)/.exec(publishedSystems)?.[1]?.match(/\w+/g);
@@ -228,10 +230,7 @@ test("the clients of docs/course/published-systems.md work with their dialects",
   const start = async (dialect: string): Promise<GuideReader> => {
     const reader = await GuideReader.open(t);
     reader.replacements.set("NAME", dialect).set(":30001", `:${reader.port}`);
-    const command = present(
-      /npm start -- --dialect NAME --data [^`]+/.exec(publishedSystems)?.[0],
-      "the start",
-    );
+    const command = present(/bazaar up --dialect NAME --data [^`]+/.exec(publishedSystems)?.[0], "the start");
     await startMarket(reader, `${command} --standalone`);
     return reader;
   };
@@ -259,10 +258,6 @@ test("the clients of docs/course/published-systems.md work with their dialects",
 // demo.test.ts, evaluate*.test.ts and tiers-*.test.ts run the subcommands that the two tests above leave out.
 test("every command in docs/course/published-systems.md has valid flags, and the demo has the scenes that the page names", () => {
   const text = publishedSystems
-    .replace(
-      /npm (?:run )?(start|demo|bazaar) --/g,
-      (_, script: string) => ({ start: "bazaar up", demo: "bazaar demo" })[script] ?? script,
-    )
     .replace(/^ {4}(bazaar .*)/gm, "`$1`")
     .replaceAll("NAME", "flask")
     .replace(/URL\w*/g, "http://127.0.0.1:8000");
@@ -270,7 +265,7 @@ test("every command in docs/course/published-systems.md has valid flags, and the
     assert.doesNotThrow(() => parseCommandLine(command.split(" ").slice(1)), command);
   const titles = dialectNames.flatMap((name) => bazaarScenario(name).scenes.map(({ title }) => `"${title}"`));
   const named = text
-    .match(/`npm run demo`: [^|]*/g)
+    .match(/`bazaar demo`: [^|]*/g)
     ?.join()
     .match(/"[^"]+"/g);
   assert.deepEqual(

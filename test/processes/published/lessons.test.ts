@@ -53,13 +53,15 @@ const terminal = new Terminal();
 let marketAddress = "";
 let watchCommand: RunningCommand | undefined;
 
+/** Stands in for the manual's alias. */
+const withCommand = (line: string): string => line.replace(/^bazaar /, "node bin/bazaar.mjs ");
 const withRealAddress = (line: string): string => line.replaceAll(documentedAddress, marketAddress);
 
 before(async () => {
   const [start, watch] = readLessonPage("lessons.md").blocks.flatMap(({ lines }) => lines);
-  const { url } = await terminal.startMarket(`${present(start, "the start")} --port 0`);
+  const { url } = await terminal.startMarket(`${withCommand(present(start, "the start"))} --port 0`);
   marketAddress = new URL(url).host;
-  watchCommand = terminal.spawnCommand(present(watch, "the watching"));
+  watchCommand = terminal.spawnCommand(withCommand(present(watch, "the watching")));
   await eventually("`watch`", () => watchCommand?.said.stderr.includes("waiting for events"));
 });
 after(() => terminal.close());
@@ -84,7 +86,7 @@ for (const page of lessonPages) {
       watch.stdout.slice(from) + all.map(({ said }) => `\n${said.stdout}\n${said.stderr}`).join("");
     const type = async (line: string): Promise<number | null> => {
       const cutOff = /(order-\d+) and \S+ are cut off/.exec(heard())?.[1] ?? "";
-      const run = terminal.spawnCommand(withRealAddress(line).replace(/\bNAME\b/, cutOff));
+      const run = terminal.spawnCommand(withCommand(withRealAddress(line)).replace(/\bNAME\b/, cutOff));
       all.push(run);
       const [code] = (await once(run.child, "exit")) as [number | null];
       return code;
