@@ -11,7 +11,7 @@ export const payoutSettings = {
     flag: "card-refunds",
     ...choice(
       cardRefunders,
-      "who makes refunds at your payment provider; with staff, the back office lists each refund until it is marked as made, see docs/build/payouts.md (default: not stated, and such refunds are listed only on request)",
+      "who makes refunds at your payment provider; with staff, the back office lists each refund until it is marked as made, see docs/build/payouts.md (default: not stated, and such refunds are listed as to be checked)",
     ),
   },
 } satisfies Settings;
