@@ -2,7 +2,12 @@
 
 import { unreachable } from "../lib/assert.ts";
 import { bypassProxy } from "../lib/bypass-proxy.ts";
-import { CommandFailure, type ExitCode, exitCodes } from "../lib/command-line/command-failure.ts";
+import {
+  CommandFailure,
+  commandFailure,
+  type ExitCode,
+  exitCodes,
+} from "../lib/command-line/command-failure.ts";
 import { quoteCommand } from "../lib/command-to-type.ts";
 import { askSupervisorOrThrow } from "../processes/supervisor/control/control-client.ts";
 import { readCourseClusterFile } from "../processes/supervisor/data-directory/data-directory.ts";
@@ -132,12 +137,13 @@ async function explainNotRunning(
  * because the bundled CLI and separately loaded modules each have their own copy of a class.
  */
 function toCommandFailure(error: unknown, isInShop = false): CommandFailure {
-  if (!(error instanceof Error)) return new CommandFailure(exitCodes.failure, String(error));
+  if (!(error instanceof Error)) return commandFailure(String(error));
   if (isDiskFull(error)) {
-    return new CommandFailure(exitCodes.failure, `The disk is full (${error.message}).`, [
+    return commandFailure(
+      `The disk is full (${error.message}).`,
       "Free some space or enlarge the disk, and try again. In a data directory, delete only logs/ and *.set-aside-*.",
       `Meanwhile ${quoteCommand("backup", "FILE")} can copy the market to another disk.`,
-    ]);
+    );
   }
   switch (error.name) {
     case "CommandFailure":
@@ -150,10 +156,10 @@ function toCommandFailure(error: unknown, isInShop = false): CommandFailure {
       ]);
     }
     case "OperatingFailure":
-      return new CommandFailure(exitCodes.failure, error.message);
+      return commandFailure(error.message);
     default:
       // A bug in Bazaar: print the stack trace.
-      return new CommandFailure(exitCodes.failure, error.stack ?? error.message);
+      return commandFailure(error.stack ?? error.message);
   }
 }
 

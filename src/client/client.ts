@@ -101,10 +101,7 @@ export class BazaarClient {
   }
 
   /** Add an item. See `POST /items`. */
-  async addItem(
-    item: T.NewItem | T.NewItemWithoutQuantity,
-    key = this.#api.newKey(),
-  ): Promise<T.ItemChangeResult> {
+  async addItem(item: T.NewItem | T.NewItemWithoutQuantity, key?: string): Promise<T.ItemChangeResult> {
     return await this.#api.change("POST", `/${await this.resource()}`, item, key, reply.changedItem);
   }
 
@@ -115,7 +112,7 @@ export class BazaarClient {
   async changeItem(
     nameOrId: string | number,
     change: T.ItemChange,
-    key = this.#api.newKey(),
+    key?: string,
   ): Promise<T.ItemChangeResult> {
     const path = `/${await this.resource()}/${encodeURIComponent(nameOrId)}`;
     return await this.#api.change("PATCH", path, change, key, reply.changedItem);
@@ -127,10 +124,7 @@ export class BazaarClient {
   }
 
   /** Change the defaults for new items. Existing items are unaffected. See `PATCH /item-defaults`. */
-  async changeItemDefaults(
-    defaults: O.ItemDefaultsChange,
-    key = this.#api.newKey(),
-  ): Promise<O.ItemDefaultsResult> {
+  async changeItemDefaults(defaults: O.ItemDefaultsChange, key?: string): Promise<O.ItemDefaultsResult> {
     return await this.#api.change("PATCH", "/-/item-defaults", defaults, key, reply.changedDefaults);
   }
 
@@ -146,11 +140,7 @@ export class BazaarClient {
    * Rename a product, set the limits or sale dates that its variants share, or retire it so that they are no longer sold.
    * See `PATCH /product-groups/{name}`.
    */
-  async changeProduct(
-    name: string,
-    change: T.ProductChange,
-    key = this.#api.newKey(),
-  ): Promise<T.ProductChangeResult> {
+  async changeProduct(name: string, change: T.ProductChange, key?: string): Promise<T.ProductChangeResult> {
     return await this.#api.change("PATCH", productPath(name), change, key, reply.changedProduct);
   }
 
@@ -160,19 +150,19 @@ export class BazaarClient {
   }
 
   /** Add a location, which cannot be changed or removed later. See `POST /locations`. */
-  async addLocation(location: T.NewLocation, key = this.#api.newKey()): Promise<T.LocationResult> {
+  async addLocation(location: T.NewLocation, key?: string): Promise<T.LocationResult> {
     return await this.#api.change("POST", "/-/locations", location, key, reply.addedLocation);
   }
 
   /** Move available units to another location, atomically for all lines. See `POST /transfers`. */
-  async transfer(wish: T.TransferWish, key = this.#api.newKey()): Promise<T.TransferResult> {
+  async transfer(wish: T.TransferWish, key?: string): Promise<T.TransferResult> {
     return await this.#api.change("POST", "/-/transfers", wish, key, reply.transferredTransfer);
   }
 
   /**
    * Place an order. To repeat an order whose outcome is unknown, pass its idempotency key as `key`. See `POST /orders`.
    */
-  async order(wish: T.OrderWish, key = this.#api.newKey()): Promise<T.OrderResult> {
+  async order(wish: T.OrderWish, key?: string): Promise<T.OrderResult> {
     return await this.#api.change("POST", "/orders", wish, key, reply.placed);
   }
 
@@ -181,7 +171,7 @@ export class BazaarClient {
    * batch until all have a result. The result `refused` means that the whole batch was refused.
    * See `POST /orders/batch`.
    */
-  async batch(orders: readonly T.OrderWish[], key = this.#api.newKey()): Promise<T.BatchResult> {
+  async batch(orders: readonly T.OrderWish[], key?: string): Promise<T.BatchResult> {
     return await this.#api.change("POST", "/orders/batch", { orders }, key, reply.batch, isBatchWhole);
   }
 
@@ -196,13 +186,12 @@ export class BazaarClient {
     second?: T.Cancellation | string,
     third?: string,
   ): Promise<T.CancelResult> {
-    const [body, key = this.#api.newKey()] =
-      typeof second === "string" ? [undefined, second] : [second, third];
+    const [body, key] = typeof second === "string" ? [undefined, second] : [second, third];
     return await this.#api.changeOrDryRun(`/orders/${number}/cancel`, body, key, reply.cancelledOrder);
   }
 
   /** Record that the customer returned some units of an order. See `POST /orders/{number}/return`. */
-  async returnUnits(number: number, wish: T.ReturnWish, key = this.#api.newKey()): Promise<T.ReturnResult> {
+  async returnUnits(number: number, wish: T.ReturnWish, key?: string): Promise<T.ReturnResult> {
     return await this.#api.changeOrDryRun(`/orders/${number}/return`, wish, key, reply.returnedOrder);
   }
 
@@ -213,7 +202,7 @@ export class BazaarClient {
   async fulfillOrder(
     number: number,
     wish: O.FulfillmentWish = {},
-    key = this.#api.newKey(),
+    key?: string,
   ): Promise<O.FulfillmentResult> {
     return await this.#api.change("POST", `/orders/${number}/fulfillments`, wish, key, reply.fulfilledOrder);
   }
@@ -222,7 +211,7 @@ export class BazaarClient {
   async cancelFulfillment(
     number: number,
     which: O.FulfillmentCancellation,
-    key = this.#api.newKey(),
+    key?: string,
   ): Promise<O.OrderChangeResult> {
     return await this.#api.change(
       "POST",
@@ -236,11 +225,7 @@ export class BazaarClient {
   /**
    * Correct a fulfillment's tracking text, or remove it with `null`. See `POST /orders/{number}/fulfillments/tracking`.
    */
-  async changeTracking(
-    number: number,
-    change: O.TrackingChange,
-    key = this.#api.newKey(),
-  ): Promise<O.OrderChangeResult> {
+  async changeTracking(number: number, change: O.TrackingChange, key?: string): Promise<O.OrderChangeResult> {
     const path = `/orders/${number}/fulfillments/tracking`;
     return await this.#api.change("POST", path, change, key, reply.changedOrder);
   }
@@ -259,11 +244,7 @@ export class BazaarClient {
    * This works like `fulfillOrder`, but needs only the scope `fulfill`, because the order in the reply shows no prices
    * or other amounts. See `POST /to-ship/{number}/fulfillments`.
    */
-  async shipParcel(
-    number: number,
-    wish: O.FulfillmentWish = {},
-    key = this.#api.newKey(),
-  ): Promise<O.ParcelResult> {
+  async shipParcel(number: number, wish: O.FulfillmentWish = {}, key?: string): Promise<O.ParcelResult> {
     const path = `/to-ship/${number}/fulfillments`;
     return await this.#api.change("POST", path, wish, key, reply.shippedParcel);
   }
@@ -275,7 +256,7 @@ export class BazaarClient {
   async cancelParcel(
     number: number,
     which: O.FulfillmentCancellation,
-    key = this.#api.newKey(),
+    key?: string,
   ): Promise<O.ParcelChangeResult> {
     const path = `/to-ship/${number}/fulfillments/cancel`;
     return await this.#api.change("POST", path, which, key, reply.changedParcel);
@@ -288,7 +269,7 @@ export class BazaarClient {
   async changeParcelTracking(
     number: number,
     change: O.TrackingChange,
-    key = this.#api.newKey(),
+    key?: string,
   ): Promise<O.ParcelChangeResult> {
     const path = `/to-ship/${number}/fulfillments/tracking`;
     return await this.#api.change("POST", path, change, key, reply.changedParcel);
@@ -307,18 +288,14 @@ export class BazaarClient {
   /**
    * Record a refund for which no goods are returned. Bazaar itself moves no money. See `POST /orders/{number}/refunds`.
    */
-  async refundOrder(number: number, wish: O.RefundWish, key = this.#api.newKey()): Promise<O.RefundResult> {
+  async refundOrder(number: number, wish: O.RefundWish, key?: string): Promise<O.RefundResult> {
     return await this.#api.changeOrDryRun(`/orders/${number}/refunds`, wish, key, reply.refundedOrder);
   }
 
   /**
    * Replace a wrong refund by the right one. The stock does not change. See `POST /orders/{number}/refunds/correct`.
    */
-  async correctRefund(
-    number: number,
-    right: O.RefundCorrection,
-    key = this.#api.newKey(),
-  ): Promise<O.OrderChangeResult> {
+  async correctRefund(number: number, right: O.RefundCorrection, key?: string): Promise<O.OrderChangeResult> {
     return await this.#api.changeOrDryRun(
       `/orders/${number}/refunds/correct`,
       right,
@@ -341,13 +318,7 @@ export class BazaarClient {
    */
   async payOut(number: number, provider: PaymentProvider, { record }: O.PayoutOptions = {}): Promise<Payout> {
     const send = (outcome: O.PayoutOutcome): Promise<O.OrderChangeResult> =>
-      this.#api.change(
-        "POST",
-        `/orders/${number}/purchase/outcome`,
-        outcome,
-        this.#api.newKey(),
-        reply.changedOrder,
-      );
+      this.#api.change("POST", `/orders/${number}/purchase/outcome`, outcome, undefined, reply.changedOrder);
     return await payOut(() => this.purchase(number), provider, record ? send : undefined);
   }
 
@@ -372,11 +343,7 @@ export class BazaarClient {
    * Record or correct how the buyer paid for an order, or paid the price difference of an exchange.
    * See `POST /orders/{number}/payment`.
    */
-  async setPayment(
-    number: number,
-    payment: O.PaymentChange,
-    key = this.#api.newKey(),
-  ): Promise<O.OrderChangeResult> {
+  async setPayment(number: number, payment: O.PaymentChange, key?: string): Promise<O.OrderChangeResult> {
     return await this.#api.changeOrDryRun(`/orders/${number}/payment`, payment, key, reply.changedOrder);
   }
 
@@ -384,11 +351,7 @@ export class BazaarClient {
    * Record money that came in or went out beside the payment provider, such as a deposit in cash. Move the money only
    * after the market has accepted it. See `POST /orders/{number}/movements`.
    */
-  async recordMovement(
-    number: number,
-    movement: O.MovementWish,
-    key = this.#api.newKey(),
-  ): Promise<O.OrderChangeResult> {
+  async recordMovement(number: number, movement: O.MovementWish, key?: string): Promise<O.OrderChangeResult> {
     return await this.#api.changeOrDryRun(`/orders/${number}/movements`, movement, key, reply.changedOrder);
   }
 
@@ -396,20 +359,12 @@ export class BazaarClient {
    * Record that nobody owes anything for an order and its exchanges. After that, `payOut` never pays a refund for them.
    * See `POST /orders/{number}/purchase/settle`.
    */
-  async settleByHand(
-    number: number,
-    seen: O.SettlementByHand,
-    key = this.#api.newKey(),
-  ): Promise<O.OrderChangeResult> {
+  async settleByHand(number: number, seen: O.SettlementByHand, key?: string): Promise<O.OrderChangeResult> {
     return await this.#api.change("POST", `/orders/${number}/purchase/settle`, seen, key, reply.changedOrder);
   }
 
   /** Change the metadata of an order. See `PATCH /orders/{number}`. */
-  async changeOrder(
-    number: number,
-    change: O.OrderChange,
-    key = this.#api.newKey(),
-  ): Promise<O.OrderChangeResult> {
+  async changeOrder(number: number, change: O.OrderChange, key?: string): Promise<O.OrderChangeResult> {
     return await this.#api.change("PATCH", `/orders/${number}`, change, key, reply.changedOrder);
   }
 
@@ -417,7 +372,7 @@ export class BazaarClient {
    * Atomically return units of an order and order other units instead. The result has the new order.
    * See `POST /orders/{number}/exchange`.
    */
-  async exchange(number: number, wish: O.ExchangeWish, key = this.#api.newKey()): Promise<T.OrderResult> {
+  async exchange(number: number, wish: O.ExchangeWish, key?: string): Promise<T.OrderResult> {
     return await this.#api.change("POST", `/orders/${number}/exchange`, wish, key, reply.placed);
   }
 
@@ -425,12 +380,12 @@ export class BazaarClient {
    * Reserve units for a buyer. Nobody else can buy them until the hold is confirmed, is released or expires.
    * See `POST /holds`.
    */
-  async hold(wish: T.HoldWish, key = this.#api.newKey()): Promise<T.HoldResult> {
+  async hold(wish: T.HoldWish, key?: string): Promise<T.HoldResult> {
     return await this.#api.change("POST", "/holds", wish, key, reply.held);
   }
 
   /** Make a hold last for at least `expiresIn` seconds from now. See `PATCH /holds/{id}`. */
-  async extendHold(id: string, expiresIn: number, key = this.#api.newKey()): Promise<T.HoldResult> {
+  async extendHold(id: string, expiresIn: number, key?: string): Promise<T.HoldResult> {
     return await this.#api.change("PATCH", holdPath(id), { expiresIn }, key, reply.held);
   }
 
@@ -438,11 +393,7 @@ export class BazaarClient {
    * Replace the lines of a hold, or change its metadata. Units that stay in the hold keep their price. If the change is
    * refused, the hold is unchanged. See `PATCH /holds/{id}`.
    */
-  async changeHold(
-    id: string,
-    change: T.HoldChange | O.MetadataChange,
-    key = this.#api.newKey(),
-  ): Promise<T.HoldResult> {
+  async changeHold(id: string, change: T.HoldChange | O.MetadataChange, key?: string): Promise<T.HoldResult> {
     return await this.#api.change("PATCH", holdPath(id), change, key, reply.held);
   }
 
@@ -450,11 +401,7 @@ export class BazaarClient {
    * Turn a hold into an order, at the prices of the hold. If the hold's lines have been changed, `confirmation` must
    * include the hold's `version`. See `POST /holds/{id}/confirm`.
    */
-  async confirmHold(
-    id: string,
-    confirmation: T.Confirmation = {},
-    key = this.#api.newKey(),
-  ): Promise<T.OrderResult> {
+  async confirmHold(id: string, confirmation: T.Confirmation = {}, key?: string): Promise<T.OrderResult> {
     return await this.#api.change("POST", `${holdPath(id)}/confirm`, confirmation, key, reply.placed);
   }
 
@@ -464,16 +411,12 @@ export class BazaarClient {
    * any idempotency key. If the call throws, do not refund the payment, because it may have become an order.
    * See `POST /holds/{id}/confirm`.
    */
-  async settlePayment(
-    holdId: string,
-    payment: S.PaymentOfHold,
-    key = this.#api.newKey(),
-  ): Promise<S.Settlement> {
-    return await settlePayment(this.#api, holdPath(holdId), payment, key);
+  async settlePayment(holdId: string, payment: S.PaymentOfHold, key?: string): Promise<S.Settlement> {
+    return await settlePayment(this.#api, holdPath(holdId), payment, key ?? this.#api.newKey());
   }
 
   /** Return the units of a hold to the stock. See `DELETE /holds/{id}`. */
-  async releaseHold(id: string, key = this.#api.newKey()): Promise<T.ReleaseResult> {
+  async releaseHold(id: string, key?: string): Promise<T.ReleaseResult> {
     return await this.#api.change("DELETE", holdPath(id), undefined, key, reply.releasedHold);
   }
 
@@ -481,7 +424,7 @@ export class BazaarClient {
    * Release the holds that match `which`, oldest first. One call might not release them all, so call again with a new
    * idempotency key while the result's `remaining` is above 0. See `POST /holds/release`.
    */
-  async releaseHolds(which: T.HoldRelease, key = this.#api.newKey()): Promise<T.ReleaseManyResult> {
+  async releaseHolds(which: T.HoldRelease, key?: string): Promise<T.ReleaseManyResult> {
     return await this.#api.change("POST", "/holds/release", which, key, reply.releasedHolds);
   }
 
@@ -506,7 +449,7 @@ export class BazaarClient {
   }
 
   /** Create a sale, which puts items behind a waiting room (docs/build/waiting-room.md). See `POST /sales`. */
-  async addSale(sale: S.NewSale, key = this.#api.newKey()): Promise<S.SaleChangeResult> {
+  async addSale(sale: S.NewSale, key?: string): Promise<S.SaleChangeResult> {
     return await this.#api.change("POST", "/-/sales", sale, key, reply.changedSale);
   }
 
@@ -514,16 +457,12 @@ export class BazaarClient {
    * Change how fast a sale admits buyers, or move its opening time if it has not opened yet. Buyers keep their places
    * in the queue. See `PATCH /sales/{name}`.
    */
-  async changeSale(
-    name: string,
-    change: S.SaleChange,
-    key = this.#api.newKey(),
-  ): Promise<S.SaleChangeResult> {
+  async changeSale(name: string, change: S.SaleChange, key?: string): Promise<S.SaleChangeResult> {
     return await this.#api.change("PATCH", salePath(name), change, key, reply.changedSale);
   }
 
   /** Let a customer skip the queue of a sale that has `presale` set. See `POST /sales/{name}/admissions`. */
-  async issueAdmission(sale: string, customer: string, key = this.#api.newKey()): Promise<S.AdmissionResult> {
+  async issueAdmission(sale: string, customer: string, key?: string): Promise<S.AdmissionResult> {
     return await this.#api.change(
       "POST",
       `${salePath(sale)}/admissions`,
@@ -537,17 +476,17 @@ export class BazaarClient {
    * Pause a sale, so that it admits no further buyers. Buyers who are already admitted can still buy.
    * See `POST /sales/{name}/pause`.
    */
-  async pauseSale(name: string, key = this.#api.newKey()): Promise<S.SaleChangeResult> {
+  async pauseSale(name: string, key?: string): Promise<S.SaleChangeResult> {
     return await this.#api.change("POST", `${salePath(name)}/pause`, undefined, key, reply.changedSale);
   }
 
   /** Let a paused sale admit buyers again. See `POST /sales/{name}/resume`. */
-  async resumeSale(name: string, key = this.#api.newKey()): Promise<S.SaleChangeResult> {
+  async resumeSale(name: string, key?: string): Promise<S.SaleChangeResult> {
     return await this.#api.change("POST", `${salePath(name)}/resume`, undefined, key, reply.changedSale);
   }
 
   /** End a sale. Its items can then be bought without a waiting-room ticket. See `POST /sales/{name}/end`. */
-  async endSale(name: string, key = this.#api.newKey()): Promise<S.SaleChangeResult> {
+  async endSale(name: string, key?: string): Promise<S.SaleChangeResult> {
     return await this.#api.change("POST", `${salePath(name)}/end`, undefined, key, reply.changedSale);
   }
 
@@ -587,7 +526,7 @@ export class BazaarClient {
    * Join the waiting list for an item that is sold out (docs/build/waiting-lists.md). Units that become available are offered
    * as a hold, which has the same id as the waiting-list entry. See `POST /waiting-list`.
    */
-  async joinWaitingList(wish: S.WaitingListWish, key = this.#api.newKey()): Promise<S.JoinResult> {
+  async joinWaitingList(wish: S.WaitingListWish, key?: string): Promise<S.JoinResult> {
     return await this.#api.change("POST", "/-/waiting-list", wish, key, reply.joinedEntry);
   }
 
@@ -595,20 +534,17 @@ export class BazaarClient {
    * Remove a waiting-list entry that has no offer yet. To decline an offer, use `releaseHold`.
    * See `DELETE /waiting-list/{id}`.
    */
-  async leaveWaitingList(id: string, key = this.#api.newKey()): Promise<S.LeaveResult> {
+  async leaveWaitingList(id: string, key?: string): Promise<S.LeaveResult> {
     return await this.#api.change("DELETE", waitingListEntryPath(id), undefined, key, reply.leftEntry);
   }
 
   /** Remove up to 1,000 waiting-list entries that match `which`. See `POST /waiting-list/remove`. */
-  async removeWaitingListEntries(
-    which: S.WaitingListRemoval,
-    key = this.#api.newKey(),
-  ): Promise<S.RemovalResult> {
+  async removeWaitingListEntries(which: S.WaitingListRemoval, key?: string): Promise<S.RemovalResult> {
     return await this.#api.change("POST", "/-/waiting-list/remove", which, key, reply.removedEntries);
   }
 
   /** Pause or resume the offers of all waiting lists. See `PATCH /waiting-list/offers`. */
-  async setOffers(state: S.OfferState, key = this.#api.newKey()): Promise<S.OfferStateResult> {
+  async setOffers(state: S.OfferState, key?: string): Promise<S.OfferStateResult> {
     return await this.#api.change("PATCH", "/-/waiting-list/offers", state, key, reply.changedOffers);
   }
 
@@ -722,13 +658,7 @@ export class BazaarClient {
     for (let after = "0"; ; ) {
       // `force` is sent even if false, so that a front-end that would erase without a check refuses the request.
       const wish = { ...(typeof customer === "object" ? customer : { customer }), after, force };
-      const part = await this.#api.change(
-        "POST",
-        "/customers/forget",
-        wish,
-        this.#api.newKey(),
-        reply.forgotten,
-      );
+      const part = await this.#api.change("POST", "/customers/forget", wish, undefined, reply.forgotten);
       if (part.kind === "refused") return part;
       orders += part.orders;
       unshipped.push(...(part.unshipped ?? []));
@@ -771,18 +701,18 @@ export class BazaarClient {
    * Add a webhook, which sends every further change to a URL (docs/build/webhooks.md). The `secret` that signs its requests
    * is returned only by this call. See `POST /webhooks`.
    */
-  async addWebhook(webhook: string | T.NewWebhook, key = this.#api.newKey()): Promise<T.WebhookSecretResult> {
+  async addWebhook(webhook: string | T.NewWebhook, key?: string): Promise<T.WebhookSecretResult> {
     const body = typeof webhook === "string" ? { url: webhook } : webhook;
     return await this.#api.change("POST", "/webhooks", body, key, reply.webhookWithSecret);
   }
 
   /** Change a webhook's URL. It keeps its secret and its undelivered changes. See `PATCH /webhooks/{id}`. */
-  async moveWebhook(id: number, url: string, key = this.#api.newKey()): Promise<T.WebhookResult> {
+  async moveWebhook(id: number, url: string, key?: string): Promise<T.WebhookResult> {
     return await this.#api.change("PATCH", `/webhooks/${id}`, { url }, key, reply.changedWebhook);
   }
 
   /** Remove a webhook, so that it sends no further changes. See `DELETE /webhooks/{id}`. */
-  async removeWebhook(id: number, key = this.#api.newKey()): Promise<T.WebhookResult> {
+  async removeWebhook(id: number, key?: string): Promise<T.WebhookResult> {
     return await this.#api.change("DELETE", `/webhooks/${id}`, undefined, key, reply.changedWebhook);
   }
 
@@ -790,12 +720,12 @@ export class BazaarClient {
    * Make a webhook retry delivery now, beginning with the first change that its receiver has not acknowledged.
    * See `POST /webhooks/{id}/resume`.
    */
-  async resumeWebhook(id: number, key = this.#api.newKey()): Promise<T.WebhookResult> {
+  async resumeWebhook(id: number, key?: string): Promise<T.WebhookResult> {
     return await this.#api.change("POST", `/webhooks/${id}/resume`, undefined, key, reply.changedWebhook);
   }
 
   /** Send one of a webhook's `failing` changes again now. See `POST /webhooks/{id}/retry`. */
-  async retryDelivery(id: number, change: string, key = this.#api.newKey()): Promise<T.WebhookResult> {
+  async retryDelivery(id: number, change: string, key?: string): Promise<T.WebhookResult> {
     return await this.#api.change("POST", `/webhooks/${id}/retry`, { change }, key, reply.changedWebhook);
   }
 
@@ -803,7 +733,7 @@ export class BazaarClient {
    * Give up one of a webhook's `failing` changes, so that the changes queued behind it are sent.
    * See `POST /webhooks/{id}/skip`.
    */
-  async skipDelivery(id: number, change: string, key = this.#api.newKey()): Promise<T.WebhookResult> {
+  async skipDelivery(id: number, change: string, key?: string): Promise<T.WebhookResult> {
     return await this.#api.change("POST", `/webhooks/${id}/skip`, { change }, key, reply.changedWebhook);
   }
 
@@ -814,7 +744,7 @@ export class BazaarClient {
   async rotateWebhook(
     id: number,
     options: { readonly overlapSeconds?: number } = {},
-    key = this.#api.newKey(),
+    key?: string,
   ): Promise<T.WebhookSecretResult> {
     return await this.#api.change("POST", `/webhooks/${id}/rotate`, options, key, reply.webhookWithSecret);
   }
@@ -869,7 +799,7 @@ export class BazaarClient {
   }
 
   /** Add an API key (docs/build/access.md). See `POST /keys`. */
-  async addKey(wish: T.NewApiKey, key = this.#api.newKey()): Promise<T.NewApiKeyResult> {
+  async addKey(wish: T.NewApiKey, key?: string): Promise<T.NewApiKeyResult> {
     return await this.#api.change("POST", "/-/keys", wish, key, reply.addedKey);
   }
 
@@ -877,12 +807,12 @@ export class BazaarClient {
    * Revoke an API key, and the buyers' tokens that it has signed. The call takes about a second.
    * See `DELETE /keys/{id}`.
    */
-  async revokeKey(id: number, key = this.#api.newKey()): Promise<T.ApiKeyResult> {
+  async revokeKey(id: number, key?: string): Promise<T.ApiKeyResult> {
     return await this.#api.change("DELETE", `/-/keys/${id}`, undefined, key, reply.changedKey);
   }
 
   /** Reactivate an API key that was suspended by a restore from a backup. See `POST /keys/{id}/resume`. */
-  async resumeKey(id: number, key = this.#api.newKey()): Promise<T.ApiKeyResult> {
+  async resumeKey(id: number, key?: string): Promise<T.ApiKeyResult> {
     return await this.#api.change("POST", `/-/keys/${id}/resume`, undefined, key, reply.changedKey);
   }
 
@@ -897,7 +827,7 @@ export class BazaarClient {
   }
 
   /** Change the market's access mode or its limits for callers. The call takes about a second. See `PATCH /access`. */
-  async changeAccess(change: T.AccessChange, key = this.#api.newKey()): Promise<T.AccessResult> {
+  async changeAccess(change: T.AccessChange, key?: string): Promise<T.AccessResult> {
     return await this.#api.change("PATCH", "/-/access", change, key, reply.changedAccess);
   }
 

@@ -76,15 +76,16 @@ export class Requester {
     return await this.readCurrent(path, { ...query, ...this.#consistencyQuery() }, {}, headers);
   }
 
-  /** Sends a write request, with `content` as its JSON body. `parse` gets the body of a reply with status 200. */
+  /** Sends a write request, with `content` as its JSON body, and by default a new key. `parse` gets the body of a reply with status 200. */
   async change<T>(
     method: "POST" | "PATCH" | "DELETE",
     path: string,
     content: unknown,
-    key: string,
+    givenKey: string | undefined,
     parse: (body: Fields) => T,
     isWhole: (body: string) => boolean = () => true,
   ): Promise<(T | Refused) & Concluded> {
+    const key = givenKey ?? this.newKey();
     const what = this.request(method, path, content);
     const reply = await this.sender.send(what, { kind: "change", key, isWhole });
     const { facts } = reply;
@@ -96,7 +97,7 @@ export class Requester {
   changeOrDryRun<T>(
     path: string,
     content: DryRun | undefined,
-    key: string,
+    key: string | undefined,
     parse: (body: Fields) => T,
   ): Promise<(T | Refused) & Concluded> {
     const { dryRun, ...body } = content ?? {};

@@ -1,5 +1,5 @@
 /** Finds open refunds and unpaid orders before an erasure, which removes what is needed to pay or collect them. */
-import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { commandFailure } from "../../lib/command-line/command-failure.ts";
 import type { Balance } from "../../market/money/balance.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
 
@@ -19,8 +19,7 @@ export async function findOpenRefunds(
   const found: OpenRefund[] = [];
   for (;;) {
     const response = await requestAsOperator(data, `purchases?${query}`);
-    if (!response.ok)
-      throw new CommandFailure(exitCodes.failure, await errorMessageOf(response), ["Nothing was erased."]);
+    if (!response.ok) throw commandFailure(await errorMessageOf(response), "Nothing was erased.");
     const page = (await response.json()) as { readonly data: readonly OpenRefund[]; readonly next?: string };
     found.push(
       ...page.data.map(({ orders, references, need, balance }) => ({ orders, references, need, balance })),

@@ -5,7 +5,7 @@
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import Database from "better-sqlite3";
-import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { commandFailure } from "../../lib/command-line/command-failure.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 
 /** The newest symbol versions that the prebuilt libraries of better-sqlite3 for glibc use. */
@@ -39,13 +39,10 @@ export function requireSqliteLibrary(): void {
   } catch (error) {
     const directory = dirname(createRequire(import.meta.url).resolve("better-sqlite3/package.json"));
     const reported = error instanceof Error ? error.message : String(error);
-    throw new CommandFailure(
-      exitCodes.failure,
+    throw commandFailure(
       `SQLite's library, which Bazaar needs for its data, cannot be loaded: ${reported}`,
-      [
-        ...causeAndRemedy(glibcVersion()),
-        `Or compile the library, with Node 24, Python, make and a C++20 compiler: \`npm run build-release --prefix ${quoteForShell(directory)}\`.`,
-      ],
+      ...causeAndRemedy(glibcVersion()),
+      `Or compile the library, with Node 24, Python, make and a C++20 compiler: \`npm run build-release --prefix ${quoteForShell(directory)}\`.`,
     );
   }
 }

@@ -2,7 +2,7 @@
 
 import { once } from "node:events";
 import {
-  CommandFailure,
+  commandFailure,
   type ExitCode,
   exitCodes,
   usageFailure,
@@ -55,18 +55,14 @@ export async function exportTable(flags: FlagsOf<"export">, name: string): Promi
     ...(until && { until }),
   });
   const response = await requestAsOperator(data, `${apiPathByTable.get(name)}${query}`);
-  if (!response.ok || response.body === null)
-    throw new CommandFailure(exitCodes.failure, await errorMessageOf(response));
+  if (!response.ok || response.body === null) throw commandFailure(await errorMessageOf(response));
   const { stdout } = process;
   // Item exports already begin with a byte order mark.
   if (bom && !isOfItems) stdout.write("\ufeff");
   try {
     for await (const chunk of response.body) if (!stdout.write(chunk)) await once(stdout, "drain");
   } catch {
-    throw new CommandFailure(
-      exitCodes.failure,
-      "The market stopped answering, and the output is incomplete. Try again.",
-    );
+    throw commandFailure("The market stopped answering, and the output is incomplete. Try again.");
   }
   return exitCodes.ok;
 }

@@ -7,6 +7,7 @@ import { randomBytes } from "node:crypto";
 import { constants, setPriority } from "node:os";
 import {
   CommandFailure,
+  commandFailure,
   type ExitCode,
   exitCodes,
   usageFailure,
@@ -47,10 +48,7 @@ export async function run({
   const stopped = new AbortController();
   process.stdin.resume().once("end", () => {
     stopped.abort(
-      new CommandFailure(
-        exitCodes.failure,
-        "Archive maintenance was stopped, because the replica that started it has exited.",
-      ),
+      commandFailure("Archive maintenance was stopped, because the replica that started it has exited."),
     );
     // Use SIGKILL, because `process.exit` would wait for a thread that hangs in a file system call.
     setTimeout(() => process.kill(process.pid, "SIGKILL"), cleanupTimeoutMs).unref();

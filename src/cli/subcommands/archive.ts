@@ -3,7 +3,8 @@
 import { basename, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  CommandFailure,
+  type CommandFailure,
+  commandFailure,
   type ExitCode,
   exitCodes,
   usageFailure,
@@ -62,9 +63,10 @@ async function requestFullCopyAndWait(data: string): Promise<void> {
     const status = await readArchiveProblem(data);
     if (status?.problem === undefined) lastHealthyMs = performance.now();
     else if (performance.now() - lastHealthyMs > problemTimeoutMs) {
-      throw new CommandFailure(exitCodes.failure, `The archive ${problemEffect(status)}: ${status.problem}`, [
+      throw commandFailure(
+        `The archive ${problemEffect(status)}: ${status.problem}`,
         `The market will write the requested full copy to the archive once this problem is resolved. ${quoteCommand("status")} shows the time of the newest copy.`,
-      ]);
+      );
     }
   }
   process.stdout.write("The archive has a new full copy.\n");
@@ -79,7 +81,7 @@ async function removeAbandonedTimeline(flags: FlagsOf<"archive">, named: string 
     );
   const [data, id] = [resolve(flags.data), basename(named)];
   const notRemoved = (reason: string): CommandFailure =>
-    new CommandFailure(exitCodes.failure, `The timeline ${quoteForMessage(id)} is not removed.`, [reason]);
+    commandFailure(`The timeline ${quoteForMessage(id)} is not removed.`, reason);
   const {
     location,
     keepDays,
@@ -131,10 +133,9 @@ async function localArchiveReports(data: string): Promise<readonly ArchiveStatus
 async function readArchiveProblem(data: string): Promise<ArchiveStatus | undefined> {
   const reports = await localArchiveReports(data);
   if (reports.length > 0) return reports.find(({ problem }) => problem !== undefined);
-  throw new CommandFailure(
-    exitCodes.failure,
+  throw commandFailure(
     "No order replica on this host can take a full copy on request. The market runs without --archive, or its order replicas here are down.",
-    [`Start the market with \`up --archive\`, or write a file with ${quoteCommand("backup")}.`],
+    `Start the market with \`up --archive\`, or write a file with ${quoteCommand("backup")}.`,
   );
 }
 

@@ -6,7 +6,12 @@ import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { constants, setPriority, tmpdir } from "node:os";
 import { basename, dirname, resolve } from "node:path";
-import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
+import {
+  CommandFailure,
+  commandFailure,
+  type ExitCode,
+  exitCodes,
+} from "../../lib/command-line/command-failure.ts";
 import { type Progress, showProgress } from "../../lib/command-line/progress.ts";
 import { withAccessTo } from "../../lib/command-line/root-access.ts";
 import { seededRandom } from "../../lib/random.ts";
@@ -110,9 +115,7 @@ export async function run(flags: FlagsOf<"backup">, operands: readonly string[])
   lowerProcessPriority();
   const stopped = new AbortController();
   const stop = (): void =>
-    stopped.abort(
-      new CommandFailure(exitCodes.failure, "The backup was stopped, and the incomplete file was removed."),
-    );
+    stopped.abort(commandFailure("The backup was stopped, and the incomplete file was removed."));
   const parent = file === "-" ? tmpdir() : dirname(resolve(file));
   const output =
     file === "-" ? openStandardOutput() : await withAccessTo(parent, () => openFileOutput(file, force));

@@ -4,7 +4,12 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
+import {
+  CommandFailure,
+  commandFailure,
+  type ExitCode,
+  exitCodes,
+} from "../../lib/command-line/command-failure.ts";
 import { showProgress } from "../../lib/command-line/progress.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import {
@@ -111,8 +116,7 @@ async function recomputeDigests(data: string): Promise<DigestFindings> {
     return askSupervisorOrThrow(data, { verb: "digests" });
   });
   if (reply.kind !== "digests")
-    throw new CommandFailure(
-      exitCodes.failure,
+    throw commandFailure(
       "The supervisor did not return the databases' checksums, so the replicas cannot be compared.",
     );
   return evaluateDigests(reply.digests);

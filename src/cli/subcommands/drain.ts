@@ -1,7 +1,7 @@
 /** `drain`: tells the supervisor to drain, and waits until the host can be stopped without a client noticing. */
 
 import { resolve } from "node:path";
-import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { commandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import { poll } from "../../lib/waiting.ts";
 import type { ControlReply, ControlRequest } from "../../processes/supervisor/control/control.ts";
@@ -28,17 +28,14 @@ export async function run({ data, undo, grace, timeout }: FlagsOf<"drain">): Pro
   const ask = (request: ControlRequest): Promise<ControlReply> =>
     askSupervisor(resolve(data), request, replyTimeoutMs);
   const reply = await ask({ verb: "drain", on: !undo });
-  if (reply.kind === "refused") throw new CommandFailure(exitCodes.failure, reply.message);
+  if (reply.kind === "refused") throw commandFailure(reply.message);
   if (reply.kind === "done") process.stderr.write(`${reply.message}\n`);
   if (undo) return exitCodes.ok;
 
   const status = async (): Promise<ClusterStatus> => {
     const found = await ask({ verb: "status" });
     if (found.kind === "status" && found.cluster.drain !== undefined) return found.cluster;
-    throw new CommandFailure(
-      exitCodes.failure,
-      `Draining was cancelled by ${quoteCommand("drain", "--undo")} or by a restart.`,
-    );
+    throw commandFailure(`Draining was cancelled by ${quoteCommand("drain", "--undo")} or by a restart.`);
   };
   const cluster = await poll(
     { withinMs: (grace + timeout) * 1_000, everyMs: pollEveryMs },
@@ -47,13 +44,10 @@ export async function run({ data, undo, grace, timeout }: FlagsOf<"drain">): Pro
   );
   const pending = drainBlockers(cluster);
   if (pending.length > 0)
-    throw new CommandFailure(
-      exitCodes.failure,
+    throw commandFailure(
       `This host is not drained after ${grace + timeout} s: ${pending.join("; ")}.`,
-      [
-        `The host is still draining. Run ${quoteCommand("drain")} again to wait longer, or stop the host anyway with ${quoteCommand("down")}.`,
-        "If requests keep arriving, check that the load balancer asks GET /readyz.",
-      ],
+      `The host is still draining. Run ${quoteCommand("drain")} again to wait longer, or stop the host anyway with ${quoteCommand("down")}.`,
+      "If requests keep arriving, check that the load balancer asks GET /readyz.",
     );
   process.stderr.write(`drained: no request is in progress; ${leaderText(cluster)}\n`);
   return exitCodes.ok;

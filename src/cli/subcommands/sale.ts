@@ -6,7 +6,7 @@
 import type { components } from "../../client/api.generated.ts";
 import type { saleSubcommands } from "../../features/waiting-room/subcommands.ts";
 import {
-  CommandFailure,
+  commandFailure,
   type ExitCode,
   exitCodes,
   usageFailure,
@@ -78,7 +78,7 @@ function formatSaleTable(sales: readonly Sale[]): string {
 
 async function fetchAllSales(request: OperatorClient, after = "0"): Promise<readonly Sale[]> {
   const response = await request(`-/sales?after=${after}`);
-  if (!response.ok) throw new CommandFailure(exitCodes.failure, await errorMessageOf(response));
+  if (!response.ok) throw commandFailure(await errorMessageOf(response));
   const { data, next } = (await response.json()) as {
     readonly data: readonly Sale[];
     readonly next?: string;

@@ -18,6 +18,10 @@ export class CommandFailure extends Error {
   }
 }
 
+export function commandFailure(message: string, ...advice: string[]): CommandFailure {
+  return new CommandFailure(exitCodes.failure, message, advice);
+}
+
 export function usageFailure(message: string, ...advice: string[]): CommandFailure {
   return new CommandFailure(exitCodes.usage, message, advice);
 }

@@ -1,5 +1,6 @@
 /** Builds an order's optional JSON fields, which come from its details and later changes. Undefined fields are omitted. */
 
+import { isoTime } from "../../lib/iso-time.ts";
 import type { BalanceStep } from "../money/allocation/order-balances.ts";
 import { grandTotal, paidElsewhereTotal, refundedTotal, refundSteps } from "../money/order-amounts.ts";
 import { currentReference, paymentByMovements, statedAmount, statedWay } from "../money/order-payment.ts";
@@ -10,7 +11,6 @@ import { type Metadata, metadataForApi } from "../values/metadata.ts";
 import { revisionForApi } from "./order-revision.ts";
 import { countUnits, fulfillmentStateOf, unitsByLine } from "./order-units.ts";
 
-const toIsoTime = (at: number): string => new Date(at).toISOString();
 const undefinedIfEmpty = <T>(all: readonly T[]): readonly T[] | undefined =>
   all.length === 0 ? undefined : all;
 
@@ -84,7 +84,7 @@ function refundsForApi(history: OrderHistory) {
   const all = withBreakdowns(history.order, refundSteps(history));
   if (all.length === 0) return {};
   const steps = Map.groupBy(all, ({ kind }) => kind);
-  const reversed = new Map(steps.get("reversal")?.map(({ refundId, at }) => [refundId, toIsoTime(at)]));
+  const reversed = new Map(steps.get("reversal")?.map(({ refundId, at }) => [refundId, isoTime(at)]));
   const correctedBy = new Map(steps.get("refund")?.map(({ corrects, refundId }) => [corrects, refundId]));
   const last = all.at(-1)?.allocation;
   const owed = new Map(last?.debts?.map(({ refundId, amountMinor }) => [refundId, amountMinor]));
@@ -104,7 +104,7 @@ function refundsForApi(history: OrderHistory) {
     const { at, refundMinor, texts, of, line, corrects, freedBy } = step;
     const { overpaidMinor: _, ...outcome } = outcomeOf(step);
     return {
-      at: toIsoTime(at),
+      at: isoTime(at),
       refundMinor,
       reference: refundReference(texts),
       of,
@@ -128,10 +128,10 @@ export function fulfillmentsForApi(history: OrderHistory) {
   if (history.events === undefined) return undefined;
   const tracking = currentTracking(history);
   const undone = new Map(
-    eventsOfKind(history, "fulfillment-cancelled").map(({ id, at }) => [id, toIsoTime(at)]),
+    eventsOfKind(history, "fulfillment-cancelled").map(({ id, at }) => [id, isoTime(at)]),
   );
   return undefinedIfEmpty(eventsOfKind(history, "order-fulfilled"))?.map((event) => ({
-    at: toIsoTime(event.at),
+    at: isoTime(event.at),
     ...fulfillmentForApi(event),
     tracking: tracking.get(event.id),
     cancelledAt: undone.get(event.id),
@@ -158,7 +158,7 @@ export function lineUnitsForApi(history: OrderHistory): readonly LineUnits[] {
 
 export function historyForApi(history: OrderHistory) {
   const { order, cancellation, returns = [] } = history;
-  const cancelledAt = cancellation && toIsoTime(cancellation.at);
+  const cancelledAt = cancellation && isoTime(cancellation.at);
   const revision = revisionForApi(history);
   if (order.side === "sell")
     return { cancelledAt, metadata: metadataForApi(currentMetadata(history)), revision };
@@ -170,7 +170,7 @@ export function historyForApi(history: OrderHistory) {
   return {
     cancelledAt,
     returns: undefinedIfEmpty(returns)?.map((row, i) => ({
-      at: toIsoTime(row.at),
+      at: isoTime(row.at),
       ...returnForApi(row),
       ...ofReturns?.[i],
     })),

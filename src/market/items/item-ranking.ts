@@ -2,6 +2,7 @@
  * Lists items sorted by name, stock or sales. No index is kept for this: computing a page takes one pass over all
  * items, in short steps. Stocks can change between steps, so a page may mix values from different moments.
  */
+import { firstIndexWhere } from "../../lib/binary-search.ts";
 import type { ItemId } from "../../lib/units.ts";
 import { type ItemFilter, ItemSearch, passesVisibilityFilter } from "./item-search.ts";
 import { availableUnits, type StockedItem } from "./item-stock.ts";
@@ -89,13 +90,11 @@ export class ItemRanking<I extends RankableItem> {
     const last = this.#topItems.at(-1);
     const isFull = this.#topItems.length >= limit;
     if (isFull && last !== undefined && !isBefore(rank, last.rank)) return;
-    let low = 0;
-    let high = this.#topItems.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (isBefore((this.#topItems[middle] as RankedEntry<I>).rank, rank)) low = middle + 1;
-      else high = middle;
-    }
+    const low = firstIndexWhere(
+      0,
+      this.#topItems.length,
+      (i) => !isBefore((this.#topItems[i] as RankedEntry<I>).rank, rank),
+    );
     if (isFull) this.#topItems.pop();
     this.#topItems.splice(low, 0, { rank, item });
   }

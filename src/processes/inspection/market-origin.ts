@@ -1,6 +1,6 @@
 /** Reads a market's identity, which is written at the start of every backup. */
 
-import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { commandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import { storedTokenHash } from "../supervisor/data-directory/access-token.ts";
 import {
@@ -24,8 +24,7 @@ export function readMarketOrigin(directory: string): MarketOrigin {
   const parsed = readClusterFile(directory);
   const secret = readSecret(directory);
   if (parsed?.kind !== "valid" || secret === undefined) {
-    throw new CommandFailure(
-      exitCodes.failure,
+    throw commandFailure(
       `${directory} cannot be read: its cluster.json or secret is missing or damaged, or it is still being created.`,
     );
   }

@@ -2,7 +2,7 @@
 
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { type CommandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import { type ReplicaId, replicaId } from "../../lib/units.ts";
 import { poll } from "../../lib/waiting.ts";
@@ -27,7 +27,7 @@ const databaseCatchUpTimeoutMs = 10_000;
 const pollMs = 50;
 
 const commandFailure = (message: string, ...advice: string[]): CommandFailure =>
-  new CommandFailure(exitCodes.failure, message, advice);
+  commandFailure(message, ...advice);
 
 /**
  * Resolves the name `leader` to the current leader's name, waiting for an election if necessary. Other names are

@@ -2,7 +2,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import { present } from "../../lib/assert.ts";
-import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { commandFailure } from "../../lib/command-line/command-failure.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { ReplicaIdentity } from "../sqlite/file/database.ts";
 import { type FileSnapshot, openFileSnapshot } from "../sqlite/file-snapshot.ts";
@@ -47,10 +47,9 @@ export async function backUpFiles(
     return present(writer.contents, "the contents of a complete backup");
   } catch (error) {
     if (!(error instanceof OperatingFailure)) throw error;
-    throw new CommandFailure(
-      exitCodes.failure,
+    throw commandFailure(
       `The database in ${directory} cannot be backed up: ${error.message}`,
-      ["Name another replica with --from, or restore an earlier backup."],
+      "Name another replica with --from, or restore an earlier backup.",
     );
   } finally {
     await snapshot?.close();

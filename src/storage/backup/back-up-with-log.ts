@@ -5,7 +5,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { apply } from "../../app/schema.ts";
-import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { commandFailure } from "../../lib/command-line/command-failure.ts";
 import type { LogEntry } from "../../replication/log/port.ts";
 import { StoreDamage, storeFile } from "../sqlite/file/damage.ts";
 import type { ReplicaIdentity } from "../sqlite/file/database.ts";
@@ -44,17 +44,15 @@ export async function backUpWithLog(
   const directory = await mkdtemp(join(parent, "bazaar-backup-"));
   try {
     await copyStore(replica.directory, directory);
-    const noRoom = new CommandFailure(
-      exitCodes.failure,
+    const noRoom = commandFailure(
       `${parent} has no room for a copy of the database.`,
-      ["Write the backup to a disk with more free space."],
+      "Write the backup to a disk with more free space.",
     );
     await applyLogToDatabase(replica, directory, noRoom, signal).catch((error: unknown) => {
       if (!(error instanceof StoreDamage)) throw error;
-      throw new CommandFailure(
-        exitCodes.failure,
+      throw commandFailure(
         `${storeFile(replica.directory)} is damaged. Reading a copy of it failed: ${error.message}`,
-        [unusableDatabaseAdvice],
+        unusableDatabaseAdvice,
       );
     });
     return await backUpFiles({ directory, identity }, origin, output, signal);
@@ -99,10 +97,9 @@ async function applyRemainingLog(
     return true;
   });
   if (stored.copying || base.index > stored.index)
-    throw new CommandFailure(
-      exitCodes.failure,
+    throw commandFailure(
       `The database in ${replica.directory} is damaged, or too old for the replica's log to bring it up to date.`,
-      [unusableDatabaseAdvice],
+      unusableDatabaseAdvice,
     );
   for (const { index, term, payload } of entries) {
     signal.throwIfAborted();

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { type FileHandle, link, open, rename, rm, unlink } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
-import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { type CommandFailure, commandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { systemErrorCode } from "../../lib/failure.ts";
 import { syncDirectory } from "../../lib/files/sync-directory.ts";
 import type { BackupOutput } from "./backup-writer.ts";
@@ -43,7 +43,7 @@ export async function openFileOutput(file: string, force: boolean): Promise<Back
 
 function unwritableFailure(path: string, error: unknown): unknown {
   if (systemErrorCode(error) === undefined) return error;
-  return new CommandFailure(exitCodes.failure, `${path} cannot be written: ${(error as Error).message}.`);
+  return commandFailure(`${path} cannot be written: ${(error as Error).message}.`);
 }
 
 class FileOutput implements BackupDestination {
@@ -135,10 +135,9 @@ export function openStandardOutput(): BackupDestination {
       }),
     restart: (why) =>
       Promise.reject(
-        new CommandFailure(
-          exitCodes.failure,
+        commandFailure(
           `${why}, so the backup on standard output is incomplete. Discard it, and try again.`,
-          ["If that does not help, `check --deep` shows whether a replica is damaged."],
+          "If that does not help, `check --deep` shows whether a replica is damaged.",
         ),
       ),
     finish: () => Promise.resolve(written),

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { commandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import type { ServiceAddress } from "../../lib/net/address.ts";
 import { logIndex } from "../../lib/units.ts";
@@ -43,12 +43,9 @@ function throwIfEntryCrashesReplicas(replicas: readonly ProcessRow[]): void {
   const entry = failed?.failedEntry ?? 0;
   if (failed === undefined || replicas.some(({ commitIndex = 0 }) => commitIndex >= entry)) return;
   const where = failed.host === undefined ? "" : `, on the host ${failed.host}`;
-  throw new CommandFailure(
-    exitCodes.failure,
+  throw commandFailure(
     `The newest state cannot be backed up: ${failed.name} cannot apply entry ${entry} of the log, and no running replica has applied it.`,
-    [
-      `Back up the state before that entry with --from ${failed.name}${where}. ${quoteCommand("status")} shows how to recover.`,
-    ],
+    `Back up the state before that entry with --from ${failed.name}${where}. ${quoteCommand("status")} shows how to recover.`,
   );
 }
 

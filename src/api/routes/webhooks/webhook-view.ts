@@ -1,6 +1,8 @@
 /** How the API shows a webhook. */
+
 import { progressOf } from "../../../features/webhooks/progress.ts";
 import type { WebhookRow } from "../../../features/webhooks/tables.ts";
+import { isoTime } from "../../../lib/iso-time.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import {
   array,
@@ -12,8 +14,6 @@ import {
   stringEnum,
   timestamp,
 } from "../../http/schemas/replies.ts";
-
-const isoTime = (at: number): string => new Date(at).toISOString();
 
 export function webhookForApi(
   row: WebhookRow,

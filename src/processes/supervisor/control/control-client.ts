@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { join, resolve as resolvePath } from "node:path";
-import { CommandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
+import { CommandFailure, commandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
 import { quoteCommand } from "../../../lib/command-to-type.ts";
 import { LineReader } from "../../../lib/line-reader.ts";
 import type { ClusterStatus } from "../../../protocol/process.ts";
@@ -106,7 +106,7 @@ export async function askSupervisor(
 /** Sends a request to the supervisor of a subcommand's `--data` directory. A `refused` reply is thrown as `CommandFailure`. */
 export async function askSupervisorOrThrow(data: string, request: ControlRequest): Promise<ControlReply> {
   const reply = await askSupervisor(resolvePath(data), request);
-  if (reply.kind === "refused") throw new CommandFailure(exitCodes.failure, reply.message);
+  if (reply.kind === "refused") throw commandFailure(reply.message);
   return reply;
 }
 
@@ -117,15 +117,11 @@ const settingSince1 = "card-refunds";
 export async function askStatus(data: string): Promise<ClusterStatus> {
   const file = readSupervisorFile(resolvePath(data));
   const reply = await askSupervisorOrThrow(data, { verb: "status" });
-  if (reply.kind !== "status")
-    throw new CommandFailure(exitCodes.failure, "The supervisor did not return a status.");
+  if (reply.kind !== "status") throw commandFailure("The supervisor did not return a status.");
   if (file === undefined || file.settings.some(({ name }) => name === settingSince1)) return reply.cluster;
-  throw new CommandFailure(
-    exitCodes.failure,
+  throw commandFailure(
     `The market in ${resolvePath(data)} was started by a version before 1.0, which cannot work together with this one.`,
-    [
-      `Stop the market with ${quoteCommand("down")}, and start it with this version (docs/operate/upgrade.md).`,
-    ],
+    `Stop the market with ${quoteCommand("down")}, and start it with this version (docs/operate/upgrade.md).`,
   );
 }
 

@@ -3,7 +3,7 @@
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { bypassProxy } from "../../../lib/bypass-proxy.ts";
-import { CommandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
+import { CommandFailure, commandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
 import { quoteCommand } from "../../../lib/command-to-type.ts";
 import { parseJsonObject } from "../../../lib/json-object.ts";
 import { readClusterFile } from "../data-directory/data-directory.ts";
@@ -88,7 +88,7 @@ export async function requestJsonAsOperator<Data>(
     await response.body?.cancel();
     response = await requestAsOperator(data, path, init);
   }
-  if (!response.ok) throw new CommandFailure(exitCodes.failure, await errorMessageOf(response), advice);
+  if (!response.ok) throw commandFailure(await errorMessageOf(response), ...advice);
   return ((await response.json()) as { readonly data: Data }).data;
 }
 

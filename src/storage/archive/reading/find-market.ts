@@ -5,7 +5,7 @@
 
 import { existsSync } from "node:fs";
 import { basename, dirname } from "node:path";
-import { CommandFailure, exitCodes, usageFailure } from "../../../lib/command-line/command-failure.ts";
+import { commandFailure, usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { quoteCommand } from "../../../lib/command-to-type.ts";
 import { listArchiveInventory } from "../maintenance/inventory.ts";
 import { type CurrentMetadata, currentMetadataKey } from "../objects/current-metadata.ts";
@@ -63,9 +63,10 @@ export async function findArchivedMarket(location: string): Promise<ArchivedMark
   const folders = await listHistoriesAt(location);
   const [only, another] = folders;
   if (only === undefined) {
-    throw new CommandFailure(exitCodes.failure, `${location} is not an archive of a market.`, [
+    throw commandFailure(
+      `${location} is not an archive of a market.`,
       "Give the location that was passed to `up --archive`, or a backup file.",
-    ]);
+    );
   }
   if (another === undefined) return { ...only, inventory: await listArchiveInventory(only.objects) };
   const markets: MarketSummary[] = [];
