@@ -674,7 +674,7 @@ export class BazaarClient {
     }
   }
 
-  /** Read one page of the change feed, the oldest change first. See `GET /changes`. */
+  /** Read one page of the change feed, by default the oldest change first. See `GET /changes`. */
   async changes(filter: T.ChangeFilter = {}): Promise<T.ChangesPage> {
     // Reads of the change feed are always linearizable: the service refuses any other consistency.
     const delayMs = 1_000 * (filter.wait ?? 0);
@@ -688,7 +688,9 @@ export class BazaarClient {
    * changes can share a position, so handle them all before you save that position. For a bundle, also follow the names
    * that `changes` returns in `stockDependsOn`. See `GET /changes`.
    */
-  async *eachChange(filter: Omit<T.ChangeFilter, "wait"> = {}): AsyncGenerator<T.Change, never, undefined> {
+  async *eachChange(
+    filter: Omit<T.ChangeFilter, "wait" | "before"> = {},
+  ): AsyncGenerator<T.Change, never, undefined> {
     let { after = 0 } = filter;
     for (;;) {
       const page = await this.changes({ limit: pageMax, ...filter, after, wait: changeWaitSeconds });

@@ -404,6 +404,11 @@ export interface HoldFilter extends Omit<Api["HoldsQuery"], "after"> {}
 export interface ChangeFilter extends Pick<Api["ChangesQuery"], "name" | "prices" | "limit" | "wait"> {
   /** Selects only changes after this log position. Pass a page's `next` to get the following page. */
   readonly after?: number | string;
+  /**
+   * Reads backward: the changes before this log position, newest first. Pass a page's `next` to get the older ones,
+   * until it is 0. It cannot be combined with `after` or `wait`.
+   */
+  readonly before?: number | string;
 }
 
 export interface Page {

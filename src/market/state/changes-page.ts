@@ -18,6 +18,11 @@ import type { StateSchema } from "./state-schema.ts";
 export interface ChangesFilter {
   readonly after: Position;
   readonly through: Position;
+  /** Reverses the order, also within a command. It cannot be combined with `customer`, `key` or `order`. */
+  readonly newestFirst?: true;
+  /** Selects only changes at or after `since` and before `until`, in Unix milliseconds. */
+  readonly since?: number;
+  readonly until?: number;
   /** Selects only changes of this item's stock. */
   readonly item?: ItemId;
   /** With `item`: selects the changes of its price too, or only those. */
@@ -40,7 +45,10 @@ export interface ChangesFilter {
 export interface ChangesPage {
   /** The encoded rows: their count, followed by each row in the schema's `changeRow` encoding. */
   readonly rows: Uint8Array;
-  /** The page has all matching changes up to this position. Pass it as `after` to get the next page. */
+  /**
+   * The page has all matching changes up to this position. Pass it as `after` to get the next page. With `newestFirst`,
+   * the page has those down to this position, which is `after` on the last page.
+   */
   readonly next: Position;
 }
 
@@ -78,18 +86,20 @@ export function changeSourcesForOrder(
 }
 
 /**
- * Builds one page of the change feed. `isTimeUp` is called after each row, and ends the page early if it returns true.
+ * Builds one page of the change feed from `parts` that follow each other in the filter's order.
+ * `isTimeUp` is called after each row, and ends the page early if it returns true.
  */
 export function buildChangesPage(
   schema: StateSchema,
-  { after, through, item, prices, customer, key, subjects, limit }: ChangesFilter,
-  sources: ChangeSources,
+  filter: ChangesFilter,
+  parts: Iterable<ChangeSources>,
   isTimeUp: () => boolean,
 ): ChangesPage {
+  const { after, through, newestFirst, item, prices, customer, key, subjects, limit } = filter;
+  const { since = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY } = filter;
   const body = new ByteWriter(4_096);
   let rows = 0;
   let changes = 0;
-  let last = after;
   const finish = (next: Position): ChangesPage => {
     const page = new ByteWriter(body.length + 8);
     page.varint(rows);
@@ -108,20 +118,34 @@ export function buildChangesPage(
     (item === undefined || concernsItem(change)) &&
     (subjects === undefined ||
       (!isActorRecord(change) && subjects.includes(personalRowOf(schema, change)?.position ?? 0)));
-  for (const row of mergeByPosition(schema, sources)) {
-    if (row.position > through) break;
-    last = row.position;
+  for (const row of rowsInOrder(schema, filter, parts)) {
     const selected =
       (item ?? subjects) === undefined ? row : withActorRecord(row, filterChangesInRow(row, isSelected));
     const shown = (customer ?? key) === undefined ? selected : filterChangesInRow(selected, matches);
-    if (shown.changes.length > 0) {
+    if (shown.changes.length > 0 && row.at >= since && row.at < until) {
       schema.changeRow.write(body, shown);
       rows++;
       changes += Math.max(1, shown.changes.filter((change) => !isActorRecord(change)).length);
     }
-    if (changes >= limit || body.length >= pageBytesMax || isTimeUp()) return finish(last);
+    if (changes >= limit || body.length >= pageBytesMax || isTimeUp()) return finish(row.position);
   }
-  return finish(position(Math.max(after, through)));
+  return finish(newestFirst ? after : position(Math.max(after, through)));
+}
+
+function* rowsInOrder(
+  schema: StateSchema,
+  { through, newestFirst }: ChangesFilter,
+  parts: Iterable<ChangeSources>,
+): Iterable<ChangeRow> {
+  for (const sources of parts) {
+    const waiting: ChangeRow[] = [];
+    for (const row of mergeByPosition(schema, sources)) {
+      if (row.position > through) break;
+      if (newestFirst) waiting.push({ ...row, changes: row.changes.toReversed() });
+      else yield row;
+    }
+    yield* waiting.reverse();
+  }
 }
 
 export function changeHasKey(schema: StateSchema, change: AnyChange, key: Hash128): boolean {
@@ -146,7 +170,7 @@ function withActorRecord(row: ChangeRow, part: ChangeRow): ChangeRow {
  * Merges orders, cancellations and journal rows into one row per position. A position has at most one order or
  * cancellation, and at most one journal row.
  */
-function* mergeByPosition(
+export function* mergeByPosition(
   schema: StateSchema,
   { orders, cancellations, journal, orderOf }: ChangeSources,
 ): Iterable<ChangeRow> {

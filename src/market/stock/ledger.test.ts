@@ -29,7 +29,9 @@ test("for every command, the change feed reports the same stock movements that t
         const { rows, movements } = shop.run([command]);
         const orderOf = ({ order }: { order: number }) => shop.orderState(order);
         const filter = { after: position(0), through: shop.market.position, limit: 1_000 };
-        const page = new ByteReader(buildChangesPage(schema, filter, { ...rows, orderOf }, () => false).rows);
+        const page = new ByteReader(
+          buildChangesPage(schema, filter, [{ ...rows, orderOf }], () => false).rows,
+        );
         const changes = page.varint() === 0 ? [] : readChangeRow(page).changes;
         assert.deepEqual(
           netMovementsByItem(changes.flatMap(schema.movements)),

@@ -33,7 +33,7 @@ export function buildOrderFilter(
     ...(owed && { owed }),
     ...(query.isPayment && { isPayment: true }),
     ...(query.unsettled && { unsettled: true }),
-    ...(query.orShared && { orShared: true }),
+    ...(query.mayNeedStaff && { mayNeedStaff: true }),
     ...(fulfillment && { fulfillment }),
     ...(after !== undefined && { after: orderNumber(after) }),
     before: orderNumber(Math.min(before ?? market.nextOrder, market.nextOrder)),

@@ -74,7 +74,7 @@ export function runQuery(
       return store.orders(filter, deadlineMs).then(encodeOrders);
     }
     case "changes": {
-      const { after, customer, key, order, subjects, prices, limit, withinMs } = query;
+      const { after, before, since, until, customer, key, order, subjects, prices, limit, withinMs } = query;
       const item = query.item === undefined ? undefined : findItemByName(market, query.item);
       // If the item or order does not exist, return an empty page without a `next` cursor. The front-end reads that as
       // "not found".
@@ -82,8 +82,11 @@ export function runQuery(
       if (order !== undefined && !hasOrder(market, order)) return emptyPage;
       const filter = {
         after: toPosition(after),
-        through: position,
+        through: before === undefined ? position : toPosition(Math.max(0, Math.min(before - 1, position))),
         limit,
+        ...(before !== undefined && { newestFirst: true as const }),
+        ...(since !== undefined && { since }),
+        ...(until !== undefined && { until }),
         ...(item && { item: item.id }),
         ...(customer !== undefined && { customer }),
         ...(key && { key }),

@@ -132,7 +132,7 @@ type OrdersQuery = ValueOf<typeof originalOrdersQuery> & {
   /** Selects the orders for which `isUnsettled` holds. */
   readonly unsettled?: true;
   /** See `OrderFilter`. It needs rules version 16. */
-  readonly orShared?: true;
+  readonly mayNeedStaff?: true;
 };
 
 /**
@@ -163,7 +163,7 @@ const orderListEncodings = [
     time: optional(8, timeAndStatusFilter),
     isPayment: optional(16, constant(true)),
     unsettled: optional(32, constant(true)),
-    orShared: optional(64, constant(true)),
+    mayNeedStaff: optional(64, constant(true)),
     withinMs,
     ...orderFilterFields,
   }),
@@ -190,6 +190,10 @@ const storeQueries = [
       order: optional(2, varint<OrderNumber>()),
       subjects: optional(4, list(varint())),
       prices: optional(8, choice(["include", "only"])),
+      // These need rules version 16. `before` reads the changes below that position, newest first.
+      since: optional(16, varint()),
+      until: optional(32, varint()),
+      before: optional(64, varint()),
     },
   ),
   /** Computes a sales report; the reply has one row, a `revenueReport`. */

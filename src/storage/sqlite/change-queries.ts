@@ -3,7 +3,6 @@
 import type Database from "better-sqlite3";
 import { schema } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
-import { firstIndexWhere } from "../../lib/binary-search.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { Position } from "../../lib/units.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
@@ -15,11 +14,12 @@ import {
   changeSourcesForOrder,
 } from "../../market/state/changes-page.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
+import { changeRangeFinder } from "./indexes/change-index.ts";
 import { keyFinder } from "./indexes/key-finder.ts";
 import { orderFinder } from "./indexes/order-finder.ts";
 import { customerJournalFinder } from "./search/search-finder.ts";
+import { changeSourcesReader } from "./tables/change-sources.ts";
 import { type JournalColumns, journalFromColumns } from "./tables/columns.ts";
-import { readRowsFrom, type StateBounds } from "./tables/tables.ts";
 
 /**
  * The time limit for reading one page of the change feed. After it, the page is returned with the changes found so far.
@@ -37,10 +37,8 @@ export function prepareChangeQuery(
   database: Database.Database,
   orderNumbered: (number: number) => OrderState | undefined,
 ): (filter: ChangesFilter) => ChangesPage {
-  const positionOf = database
-    .prepare("SELECT position FROM orders WHERE number >= +? ORDER BY number LIMIT 1")
-    .pluck();
-  const orderCount = database.prepare("SELECT next_order FROM state").pluck();
+  const { firstOrderAfter, positionFrom, within, stepsBackward } = changeSourcesReader(database);
+  const rangesOf = changeRangeFinder(database);
   const journalRow = database.prepare("SELECT * FROM journal WHERE position = +?");
   const journalPositionAfter = database
     .prepare("SELECT position FROM journal WHERE position > +? ORDER BY position LIMIT 1")
@@ -48,18 +46,6 @@ export function prepareChangeQuery(
   const { ofCustomer } = orderFinder(database);
   const openKeyFinder = keyFinder(database, "journal");
   const journalOf = customerJournalFinder(database);
-  const nextOrderNumber = (): number => (orderCount.get() as number | undefined) ?? 0;
-
-  /**
-   * The number of the first order after the given position. Order numbers ascend with positions, so a binary search
-   * needs no index on positions.
-   */
-  const firstAfter = (position: number, nextOrder: number): number =>
-    firstIndexWhere(
-      0,
-      nextOrder,
-      (number) => present(positionOf.get(number) as number | undefined, `order ${number}`) > position,
-    );
 
   const journalAt = (position: number): JournalRow | undefined => {
     const row = journalRow.get(position) as JournalColumns | undefined;
@@ -75,23 +61,20 @@ export function prepareChangeQuery(
     for (const number of numbers) yield stateOf(number).order;
   }
 
-  function sourcesOf({ order, key, customer, after, through }: ChangesFilter): ChangeSources {
-    if (order !== undefined) return changeSourcesForOrder(stateOf(order), after, journalAt);
+  function* sourcesOf(filter: ChangesFilter): Iterable<ChangeSources> {
+    const { order, key, customer, after, through, newestFirst } = filter;
     const orderOf: ChangeSources["orderOf"] = (cancellation) => stateOf(cancellation.order);
-    if (key !== undefined) return { orders: [], cancellations: [], journal: withKey(key, after), orderOf };
-    const nextOrder = nextOrderNumber();
-    const bounds: StateBounds = { nextOrder, position: through };
-    if (customer !== undefined) {
-      const numbers = ofCustomer(customer, firstAfter(after, nextOrder) - 1, firstAfter(through, nextOrder));
+    if (order !== undefined) yield changeSourcesForOrder(stateOf(order), after, journalAt);
+    else if (key !== undefined)
+      yield { orders: [], cancellations: [], journal: withKey(key, after), orderOf };
+    else if (customer !== undefined) {
+      const bounds = { nextOrder: firstOrderAfter(through), position: through };
+      const numbers = ofCustomer(customer, firstOrderAfter(after) - 1, bounds.nextOrder);
       const orders = ordersNumbered([...numbers].reverse());
-      return { orders, cancellations: [], journal: journalOf(customer, after, bounds), orderOf };
-    }
-    return {
-      orders: readRowsFrom(database, "orders", firstAfter(after, nextOrder), bounds),
-      cancellations: readRowsFrom(database, "cancellations", after, bounds),
-      journal: readRowsFrom(database, "journal", after, bounds),
-      orderOf,
-    };
+      yield { orders, cancellations: [], journal: journalOf(customer, after, bounds), orderOf };
+    } else
+      for (const range of rangesOf(filter))
+        for (const step of newestFirst ? stepsBackward(range) : [range]) yield { ...within(step), orderOf };
   }
 
   /**
@@ -99,8 +82,10 @@ export function prepareChangeQuery(
    * the first stored row after `after`, because a restore may leave a gap of trillions of positions before that row.
    */
   function searchEnd({ after, through }: ChangesFilter): Position {
-    const firstOrder = firstAfter(after, nextOrderNumber());
-    const starts = [positionOf.get(firstOrder), journalPositionAfter.get(after)] as (number | undefined)[];
+    const starts = [
+      positionFrom(firstOrderAfter(after)),
+      journalPositionAfter.get(after) as number | undefined,
+    ];
     return Math.min(
       through,
       ...starts.map((start = through) => start + positionsPerCustomerPage),

@@ -13,10 +13,10 @@ import type { OrderFilter, OrdersPage } from "../store/port.ts";
 import { periodRangeFinder } from "./indexes/clock-steps.ts";
 import { fulfillmentFinder } from "./indexes/fulfillment-index.ts";
 import { type DescendingList, intersectDescending } from "./indexes/intersect-descending.ts";
+import { openPurchaseFinder } from "./indexes/open-purchases.ts";
 import { orderFinder } from "./indexes/order-finder.ts";
 import { paymentFinder, uniteDescending } from "./indexes/payment-index.ts";
 import { refundFinder } from "./indexes/refund-finder.ts";
-import { sharedPaymentFinder } from "./indexes/shared-payments.ts";
 import { searchFinder } from "./search/search-finder.ts";
 import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "./tables/columns.ts";
 import { orderChangesSelector } from "./tables/order-changes.ts";
@@ -100,7 +100,7 @@ export function prepareOrderQueries(
 
   const ofReference = (reference: string, after: number, before: number): Iterable<number> =>
     uniteDescending(finder.ofReference(reference, after, before), ofLaterReference(reference, after, before));
-  const shared = sharedPaymentFinder(database, byNumber, ofReference);
+  const open = openPurchaseFinder(database, byNumber, ofReference, withMoneyChange);
 
   /** For each indexed condition of the filter, a descending list of the order numbers that may match it. */
   const conditionLists = ({
@@ -112,7 +112,7 @@ export function prepareOrderQueries(
     fulfillment,
     owed,
     unsettled,
-    orShared,
+    mayNeedStaff,
     asOf,
     after = -1 as OrderNumber,
   }: OrderFilter): DescendingList[] => {
@@ -125,10 +125,7 @@ export function prepareOrderQueries(
       if (search !== undefined) found.push((before) => ofSearch(search, after, before));
       if (uses !== undefined) found.push((before) => ofUsedItem(uses, after, before));
       if (owed) found.push((before) => withReversal(after, before));
-      if (unsettled)
-        found.push((before) =>
-          uniteDescending(withMoneyChange(after, before), orShared ? shared.between(after, before) : []),
-        );
+      if (unsettled) found.push((before) => (mayNeedStaff ? open.between : withMoneyChange)(after, before));
     }
     if (item !== undefined) found.push((before) => finder.ofItem(item, after, before));
     if (fulfillment !== undefined) found.push(ofFulfillment(fulfillment, after, asOf));
@@ -175,14 +172,14 @@ export function prepareOrderQueries(
     byFilter: database.transaction((filter) => {
       const page = new OrdersPageBuilder(filter);
       const untilMs = now() + pageTimeLimitMs;
-      while (filter.orShared && !shared.scanStep())
+      while (filter.mayNeedStaff && !open.scanStep())
         if (now() >= untilMs) return page.partial(filter.before ?? Number.MAX_SAFE_INTEGER);
       let steps = 0;
       for (const { number, state } of candidates(filter)) {
         const isLate = ++steps % stepsPerTimeCheck === 0 && now() >= untilMs;
         if (page.isFull || isLate) return page.partial(number + 1);
-        if (state !== undefined && matchesFilter(state.order, filter))
-          page.add(state.order, state, filter.orShared && shared.has(number));
+        if (state === undefined || !matchesFilter(state.order, filter)) continue;
+        if (!filter.mayNeedStaff || open.review(state)) page.add(state.order, state);
       }
       return page.complete();
     }),

@@ -15,6 +15,7 @@ import { indexProblems } from "./indexes/index-problems.ts";
 import { readLoadedState } from "./load-state.ts";
 import { customerErasedFailure, noStateFailure } from "./read-failures.ts";
 import type { Check } from "./scrub/check.ts";
+import { checkChangeIndex } from "./scrub/check-change-index.ts";
 import { checkOrderIndexes } from "./scrub/check-order-indexes.ts";
 import { checkOrderTexts } from "./scrub/check-order-texts.ts";
 import { checkRevenue } from "./scrub/check-revenue.ts";
@@ -42,6 +43,7 @@ const contentChecks: readonly Check[] = [
   checkDerivedTables,
   checkOrderIndexes,
   checkOrderTexts,
+  checkChangeIndex,
   checkRevenue,
 ];
 

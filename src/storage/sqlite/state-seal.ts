@@ -3,7 +3,7 @@
  * The state hash cannot show that, because it includes the whole history, which a start does not read. The seal covers:
  * - the rows that a market keeps in memory, by the hash that the market itself computed;
  * - the market's definition;
- * - the *frame*: counters, sessions, the file's format, and the live runs of the indexes. Healthy runs can have gaps
+ * - the *frame*: counters, sessions, the file's format, and the live runs of the indexes that commands use. Healthy runs can have gaps
  *   between them, so only a stored hash shows that one is missing.
  *
  * Older programs know no seal, so a trigger deletes it whenever the state is written. A file without a seal is loaded
@@ -14,7 +14,6 @@ import type Database from "better-sqlite3";
 import { schema } from "../../app/schema.ts";
 import { formatHash, type Hash128, HashSum, hash128, parseHash } from "../../lib/hash128.ts";
 import type { StateAfterEntry } from "./tables/entry-group.ts";
-import { runIndexes } from "./tables/sql-schema.ts";
 import { readUnfinishedCopyHash } from "./tables/tables.ts";
 import { loadedRowsPart, sealMismatch } from "./verify-loaded-rows.ts";
 
@@ -31,7 +30,10 @@ const frameTables = [
 const frameQueries: Readonly<Record<string, string>> = Object.fromEntries([
   ["format", "PRAGMA user_version"],
   ...frameTables.map((table) => [table, `SELECT * FROM "${table}"`]),
-  ...runIndexes.map((index) => [`${index}_runs`, `SELECT * FROM ${index}_runs WHERE live`]),
+  ...["order", "answer", "journal"].map((index) => [
+    `${index}_runs`,
+    `SELECT * FROM ${index}_runs WHERE live`,
+  ]),
 ]);
 
 /** Returns a function that sums the hashes of all rows of these named queries. */

@@ -3,6 +3,7 @@ import type Database from "better-sqlite3";
 import { logIndex, term } from "../../lib/units.ts";
 import type { RowChanges } from "../../market/state/state.ts";
 import { openForWriting } from "./file/database.ts";
+import { changeIndexWriter } from "./indexes/change-index.ts";
 import { indexWriter } from "./indexes/index-writer.ts";
 import { revenueWriter } from "./revenue/revenue-writer.ts";
 import { sampleIdentity } from "./scratch.test-support.ts";
@@ -21,6 +22,7 @@ export function entriesWriter(database: Database.Database): (entries: readonly R
   const [indexes, search] = [indexWriter(database), searchWriter(database)];
   // Store the revenue sums at once, so that short histories have some.
   const revenue = revenueWriter(database, { stored: 1, step: 1_000 });
+  const changes = changeIndexWriter(database, { lagMax: 0, stepMs: 1_000 });
   const write = groupWriter(database, indexes, revenue, search);
   // The thread prepares these statements too, which finds damaged names of columns.
   copyWriter(database, indexes);
@@ -28,6 +30,7 @@ export function entriesWriter(database: Database.Database): (entries: readonly R
     const group = new EntryGroup();
     for (const rows of entries) group.add(logIndex(rows.counters.position), term(1), rows);
     write(group.seal());
-    for (const lagging of [revenue, search]) while (lagging.isBehind) database.transaction(lagging.step)();
+    for (const lagging of [revenue, search, changes])
+      while (lagging.isBehind) database.transaction(lagging.step)();
   };
 }

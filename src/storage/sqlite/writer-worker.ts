@@ -21,6 +21,7 @@ import type { AppendOnlyTable } from "../store/row-ranges.ts";
 import { type DatabaseOptions, openForWriting } from "./file/database.ts";
 import { isDiskFull, threadFailureReport, toStoreFailure } from "./file/file-failure.ts";
 import type { StateSize, ThreadCall, ThreadReport } from "./file/thread-messages.ts";
+import { type ChangeIndexWriter, changeIndexWriter } from "./indexes/change-index.ts";
 import { indexWriter } from "./indexes/index-writer.ts";
 import { type RevenueWriter, revenueWriter } from "./revenue/revenue-writer.ts";
 import { type SearchWriter, searchWriter } from "./search/search-writer.ts";
@@ -56,10 +57,15 @@ const { data: options } = workerData as ThreadData<WriterOptions>;
 const sendReport = (message: ThreadReport): void => storePort.postMessage(message);
 
 /**
- * The pause between two steps of bringing the revenue sums or the search index up to date. It gives priority to writing
+ * The pause between two steps of bringing the revenue sums or an index up to date. It gives priority to writing
  * new entries, and to other threads.
  */
 const catchUpPauseMs = 50;
+/**
+ * A transaction with this many bytes of orders and holds shows that a sale is on. The index of changes then takes only
+ * one step in each such pause, and catches up after the sale.
+ */
+const sale = { bytes: 256 * 1024, pauseMs: 3_000 } as const;
 
 /** How long a truncation of the write-ahead log waits for readers, and when it is tried again. */
 const truncation = { waitMs: 50, retryMs: 1_000 } as const;
@@ -70,6 +76,8 @@ let writeGroup: (group: SealedGroup) => void;
 let stateCopyWriter: CopyWriter;
 let revenue: RevenueWriter;
 let search: SearchWriter;
+let changeIndex: ChangeIndexWriter;
+let saleUntilMs = 0;
 let catchUpTimer: NodeJS.Timeout | undefined;
 let truncationTimer: NodeJS.Timeout | undefined;
 let isDiskKnownFull = false;
@@ -98,6 +106,8 @@ const writerCalls = {
     writeGroup(group);
     // After an erasure, truncate the write-ahead log, because it still has old pages with the erased customer's texts.
     if (group.hasErasure && database !== undefined) truncateLog(database);
+    if (group.orders.length + group.rowBytes.length >= sale.bytes)
+      saleUntilMs = performance.now() + sale.pauseMs;
     scheduleCatchUp();
   },
   beginCopy: (rules?: number) => runCopyStep(() => stateCopyWriter.begin(rules)),
@@ -118,24 +128,30 @@ const writerCalls = {
 const allCalls = {
   ...writerCalls,
   catchUp(): void {
-    present(database, "an open file")
-      .transaction(revenue.isBehind ? revenue.step : search.step)
-      .immediate();
+    const lagging = firstLagging();
+    if (lagging !== undefined) present(database, "an open file").transaction(lagging.step).immediate();
     scheduleCatchUp();
   },
 };
 
+const firstLagging = () => [revenue, search, changeIndex].find(({ isBehind }) => isBehind);
+
 /**
- * Schedules one step of updating the revenue sums or the search index, if either lags behind the stored orders. The
+ * Schedules one step of updating the revenue sums or an index, if one of them lags behind the stored orders. The
  * step is queued as a call that nobody waits for, so that it is retried on a full disk like any other call.
  */
 function scheduleCatchUp(): void {
-  if (!revenue.isBehind && !search.isBehind) return;
-  catchUpTimer ??= setTimeout(() => {
-    catchUpTimer = undefined;
-    waitingCalls.push({ id: -1, name: "catchUp", args: [] });
-    if (retryTimer === undefined) executeCalls();
-  }, catchUpPauseMs);
+  const lagging = firstLagging();
+  if (lagging === undefined) return;
+  const yieldsToSale = lagging === changeIndex && performance.now() < saleUntilMs;
+  catchUpTimer ??= setTimeout(
+    () => {
+      catchUpTimer = undefined;
+      waitingCalls.push({ id: -1, name: "catchUp", args: [] });
+      if (retryTimer === undefined) executeCalls();
+    },
+    yieldsToSale ? sale.pauseMs : catchUpPauseMs,
+  );
 }
 
 function runCopyStep(step: () => void): CopyStep {
@@ -159,6 +175,7 @@ function createWriters(opened: Database.Database): void {
   const indexes = indexWriter(opened);
   revenue = revenueWriter(opened);
   search = searchWriter(opened);
+  changeIndex = changeIndexWriter(opened);
   writeGroup = groupWriter(opened, indexes, revenue, search);
   stateCopyWriter = copyWriter(opened, indexes);
 }

@@ -247,16 +247,18 @@ export class MemoryStore implements Store {
     return buildChangesPage(
       schema,
       filter,
-      filter.order !== undefined
-        ? changeSourcesForOrder(stateOf(filter.order), filter.after, (at) =>
-            journal.find((row) => row.position === at),
-          )
-        : {
-            orders: orders.filter(isNew),
-            cancellations: cancellations.filter(isNew),
-            journal: journal.filter(isNew),
-            orderOf: ({ order }) => stateOf(order),
-          },
+      [
+        filter.order !== undefined
+          ? changeSourcesForOrder(stateOf(filter.order), filter.after, (at) =>
+              journal.find((row) => row.position === at),
+            )
+          : {
+              orders: orders.filter(isNew),
+              cancellations: cancellations.filter(isNew),
+              journal: journal.filter(isNew),
+              orderOf: ({ order }) => stateOf(order),
+            },
+      ],
       () => ++steps >= ordersScannedMax,
     );
   }

@@ -34,13 +34,13 @@ export function matchesFilter(order: OrderRow, filter: OrderFilter): boolean {
  * Checks the conditions of an order filter that depend on what happened after the order was placed: `fulfillment`,
  * `search`, `unsettled`, `owed` and `shippingMissed`. The caller checks `status`.
  */
-export function matchesHistory(history: OrderState, filter: OrderFilter, mayShare: boolean): boolean {
+export function matchesHistory(history: OrderState, filter: OrderFilter): boolean {
   const { search, fulfillment, uses, shippingMissed, owed } = filter;
   const state = fulfillment && fulfillmentStateOf(history);
   return (
     (fulfillment === undefined || (state !== undefined && fulfillment.includes(state))) &&
     (!owed || owedAmount(history) > 0) &&
-    (!filter.unsettled || mayShare || isUnsettled(history)) &&
+    (!filter.unsettled || filter.mayNeedStaff || isUnsettled(history)) &&
     (search === undefined || matchesSearch(history, search)) &&
     (uses === undefined || !shippingMissed || hasUnitsSoldWithoutShipping(history, uses))
   );

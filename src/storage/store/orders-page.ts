@@ -37,14 +37,14 @@ export class OrdersPageBuilder {
 
   /**
    * Adds an order to the page if it meets the filter's conditions on later changes, such as its status. The caller has
-   * checked the other conditions with `matchesFilter`. An order that `mayShare` a payment need not be unsettled.
+   * checked the other conditions with `matchesFilter`.
    */
-  add(order: OrderRow, changes: OrderChanges, mayShare = this.#filter.orShared === true): void {
+  add(order: OrderRow, changes: OrderChanges): void {
     const visible = changesAsOf(changes, this.#filter.asOf);
     if (
       !this.#matchesStatusFilter(order.number, visible) ||
       !matchesReference({ ...changes, order }, this.#filter) ||
-      !matchesHistory({ ...visible, order }, this.#filter, mayShare)
+      !matchesHistory({ ...visible, order }, this.#filter)
     )
       return;
     orderRow.write(this.#rows, order);

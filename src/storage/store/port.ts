@@ -119,8 +119,11 @@ export interface OrderFilter {
   readonly isPayment?: true;
   /** Selects the orders for which `isUnsettled` holds. */
   readonly unsettled?: true;
-  /** With `unsettled`: also selects the first order of each purchase that shares a payment, and possibly other orders. */
-  readonly orShared?: true;
+  /**
+   * With `unsettled`: may omit the purchases that need no staff. It adds the first order of each other purchase that
+   * shares a payment, and possibly more orders.
+   */
+  readonly mayNeedStaff?: true;
   /** Order numbers above `after` and below `before`, both exclusive. */
   readonly after?: OrderNumber;
   readonly before?: OrderNumber;

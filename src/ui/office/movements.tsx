@@ -63,8 +63,8 @@ export function StockMovements({
   // A wrong price can bring so many orders that its change is no longer among the latest.
   const [onlyPrices, setOnlyPrices] = useState(false);
   const prices = onlyPrices ? "only" : "include";
-  const changes = useReloadedOnChange(`${prices} ${name}`, async () =>
-    readLatestItemChanges(request, name, (await request("GET", `items/${id}`)).position, prices),
+  const changes = useReloadedOnChange(`${prices} ${name}`, () =>
+    readLatestItemChanges(request, name, prices),
   );
   const moved = (field: Parameters<typeof movedUnitsText>[2]) => (change: FeedChange) =>
     movedUnitsText(change, id, field);
@@ -88,7 +88,7 @@ export function StockMovements({
             <DataTable<FeedChange>
               label="Changes, newest first"
               rows={rows}
-              empty={isAll ? "No change is recorded." : "Nothing has changed lately."}
+              empty="No change is recorded."
               columns={[
                 ["Activity", (change) => renderMovementReason(change, money)],
                 ["Date", ({ at }) => formatDateTime(at)],

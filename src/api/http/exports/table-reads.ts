@@ -13,10 +13,12 @@ import { type Location, locationRow } from "../../../market/stock/locations.ts";
 import { countParts } from "../../../market/tables/order-line.ts";
 import type { ItemRow, OrderRow, OrderState } from "../../../market/tables/rows.ts";
 import { slicesOfWork, workPerTurn } from "../../../market/values/work.ts";
+import { safeDefaultsSince } from "../../../market/versions.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { readItemRows, readOrders, readRows } from "../reads/decoding.ts";
 import { askReplicas, freshnessAt, type ReadServices } from "../reads/read-services.ts";
+import { hasRulesVersion } from "../request/has-rules.ts";
 import { exportLimits } from "../request/limits.ts";
 import type { Problem } from "../request/problem.ts";
 import type { ListQuery, ReadResult } from "../services/replica-client.ts";
@@ -250,17 +252,6 @@ export class TableReads {
     return low;
   }
 
-  /**
-   * Returns a log position from which a scan finds every change since the time `since`. It looks up the first order
-   * placed since then, allowing for clock differences, and returns the previous order's position. Returns 0 if there is
-   * no previous order.
-   */
-  async #findPositionBeforeTime(since: number): Promise<number> {
-    const count = (await this.lastOrderNumber()) + 1;
-    const first = await this.#findFirstOrderNumber({ since: since - exportLimits.clockDifferenceMs }, count);
-    return first === 0 ? 0 : ((await this.#findNewestOrder({}, first))?.position ?? 0);
-  }
-
   get position(): Position {
     return this.#snapshotPosition;
   }
@@ -293,15 +284,19 @@ export class TableReads {
   /** Yields the period's changes, or only those after the position `start`. Every page but the last has a `next`. */
   async *changePages(
     period: Period,
-    start?: number,
+    start = 0,
   ): AsyncGenerator<
     { readonly rows: readonly ChangeRow<JournalChange>[]; readonly next: number | undefined },
     void
   > {
-    const { since = 0 } = period;
-    let after = start ?? (since > 0 ? await this.#findPositionBeforeTime(since) : 0);
-    while (after < this.#snapshotPosition) {
-      const query = { kind: "changes", after, limit: exportLimits.rowsPerPage } as const;
+    const { since, until } = period;
+    // Replicas of older rules cannot select a period, and send all changes.
+    const time = hasRulesVersion(this.#services.replicas.rules, safeDefaultsSince) && {
+      ...(since !== undefined && { since: Math.max(0, since) }),
+      ...(until !== undefined && { until: Math.max(0, until) }),
+    };
+    for (let after = start; after < this.#snapshotPosition; ) {
+      const query = { kind: "changes", after, ...time, limit: exportLimits.rowsPerPage } as const;
       const { rows, next } = await this.#queryList({ ...query, withinMs: requestTimeouts.readDeadlineMs });
       if (next === undefined) throw new TableUnavailable();
       yield {

@@ -148,11 +148,6 @@ export const exportLimits = {
   rowsPerPage: 1_000,
   /** The number of items that always fits into one answer from a catalog, however long their text fields are. */
   itemsPerPage: 400,
-  /**
-   * The assumed maximum difference between the clocks of successive leaders. Timestamps in the log can go back by this
-   * much, so an export of stock movements starts searching this long before the requested period.
-   */
-  clockDifferenceMs: 60 * 60_000,
 } as const;
 
 export const cacheLimits = {

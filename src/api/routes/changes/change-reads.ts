@@ -10,6 +10,7 @@
 import { present } from "../../../lib/assert.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
+import { safeDefaultsSince } from "../../../market/versions.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
@@ -27,10 +28,17 @@ import {
   addPositionHeader,
   type NodeHttpContext,
   rejectRequest,
+  respond,
   respondProblem,
 } from "../../http/request/http-context.ts";
 import { changeFeedLimits } from "../../http/request/limits.ts";
-import { feedPositionLost, itemNotFound, problem, tooManyListRequests } from "../../http/request/problem.ts";
+import {
+  feedPositionLost,
+  itemNotFound,
+  problem,
+  rulesVersionProblem,
+  tooManyListRequests,
+} from "../../http/request/problem.ts";
 import { isDisconnected } from "../../http/request/unread-replies.ts";
 import type { Call } from "../../http/route.ts";
 import type { ListRenderer } from "../../http/route-context.ts";
@@ -44,6 +52,10 @@ export const changeFilters = {
   after: parameter(
     "Only changes after this log position. To read on, send the previous reply's `next`.",
     queryInteger(0, Number.MAX_SAFE_INTEGER - 1),
+  ),
+  before: parameter(
+    "Read backward: only changes before this log position, newest first. To read on, send the previous reply's `next`, until it is 0. You cannot combine this with `after` or `wait`.",
+    queryInteger(0, Number.MAX_SAFE_INTEGER),
   ),
   limit: parameter(
     `The page ends once it has this many changes, by default ${requestLimits.pageDefault}; it can have more, because the changes of one command stay on one page.`,
@@ -103,13 +115,23 @@ export class ChangeReads {
   }
 
   list({ http, query }: Call<undefined, ValuesOf<typeof changeFilters>>): void {
-    const { after = 0, limit = requestLimits.pageDefault, name: item, prices, wait = 0 } = query;
+    const { after = 0, before, limit = requestLimits.pageDefault, name: item, prices, wait = 0 } = query;
     const { restorations } = this.#services;
     if (prices && item === undefined)
       return rejectRequest(
         http,
         problem("malformed", "prices applies to one item. Add its name, as in name=Lamp."),
       );
+    if (before !== undefined && (query.after ?? query.wait) !== undefined)
+      return rejectRequest(
+        http,
+        problem("malformed", "before reads backward. Send it without after and wait."),
+      );
+    const tooEarly =
+      before === undefined
+        ? undefined
+        : rulesVersionProblem(this.#services.replicas.rules, safeDefaultsSince, "reading backward");
+    if (tooEarly !== undefined) return respondProblem(http, tooEarly);
     if (isLostPosition(restorations, after))
       return rejectRequest(http, feedPositionLost(after, lastSurvivingPosition(restorations, after)));
     if (this.#activeReadCount >= changeFeedLimits.concurrent)
@@ -125,6 +147,7 @@ export class ChangeReads {
         withinMs: 0,
         ...(item !== undefined && { item }),
         ...(prices && { prices }),
+        ...(before !== undefined && { before }),
       },
       waitUntilMs: http.startedMs + wait * 1_000,
     });
@@ -202,6 +225,7 @@ export class ChangeReads {
       return respondProblem(http, itemNotFound(query.item), addPositionHeader([], found.position));
     }
     const next = position(found.next);
+    if (query.before !== undefined) return this.#sendPage(read, found.rows, next, found.position);
     const isEmpty = found.rows[0] === 0;
     const nowMs = this.#services.now();
     const mayWait = !this.#isStopping && !isDisconnected(http);
@@ -239,12 +263,19 @@ export class ChangeReads {
     });
   }
 
-  #sendPage({ http, stockDependsOn }: PendingChangesRead, rows: Uint8Array, next: Position): void {
+  #sendPage(
+    { http, query, stockDependsOn }: PendingChangesRead,
+    rows: Uint8Array,
+    next: Position,
+    at = next,
+  ): void {
     void this.#pageRenderer.render({ rows, next, stockDependsOn }).then(async (page) => {
       if (page === undefined) return failRead(http);
       const lacking = await recheckPermission(http.caller, allowOperators("read"));
       if (lacking !== undefined) return respondProblem(http, lacking);
-      return respondPage(http, page, addPositionHeader(uncachedHeaders(this.#services, http, false), next));
+      const headers = addPositionHeader(uncachedHeaders(this.#services, http, false), at);
+      if (query.before === undefined) return respondPage(http, page, headers);
+      return next > 0 ? respondPage(http, page, headers, "before") : respond(http, 200, page, headers);
     });
   }
 }

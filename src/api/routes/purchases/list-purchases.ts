@@ -37,7 +37,7 @@ export const purchaseFilters = {
   limit,
 };
 type Filter = ValuesOf<typeof purchaseFilters>;
-type Listing = Filter & { readonly cardRefunds: CardRefunder | undefined; readonly orShared: boolean };
+type Listing = Filter & { readonly cardRefunds: CardRefunder | undefined; readonly mayNeedStaff: boolean };
 type ListedPurchase = ShownPurchase & { customer: string | undefined; placedAt: string };
 
 /**
@@ -76,9 +76,12 @@ async function candidatePurchase(
 }
 
 async function readPage(reads: TableReads, filter: Listing, isLate: () => boolean): Promise<object> {
-  const { customer, order, before, orShared, limit = requestLimits.pageDefault } = filter;
+  const { customer, order, before, mayNeedStaff, limit = requestLimits.pageDefault } = filter;
   const selection = {
-    ...((customer ?? order) === undefined && { unsettled: true as const, ...(orShared && { orShared }) }),
+    ...((customer ?? order) === undefined && {
+      unsettled: true as const,
+      ...(mayNeedStaff && { mayNeedStaff }),
+    }),
     ...toOrderSelection({
       ...(customer !== undefined && { customer }),
       ...(order !== undefined && { q: `#${order}` }),
@@ -101,8 +104,8 @@ export async function listPurchases({ context, http, query }: Call<undefined, Fi
   const reads = await TableReads.open(context);
   const untilMs = context.now() + pageTimeLimitMs;
   const { cardRefunds } = readSettingValues(payoutSettings, context.config);
-  const orShared = hasRulesVersion(context.replicas.rules, safeDefaultsSince);
-  const page = await readPage(reads, { ...query, cardRefunds, orShared }, () => context.now() >= untilMs);
+  const mayNeedStaff = hasRulesVersion(context.replicas.rules, safeDefaultsSince);
+  const page = await readPage(reads, { ...query, cardRefunds, mayNeedStaff }, () => context.now() >= untilMs);
   const headers = addPositionHeader(uncachedHeaders(context, http, false), reads.position);
   return respondPage(http, JSON.stringify(page), headers, "before");
 }

@@ -265,24 +265,29 @@ export class FakeMarket {
       schema,
       {
         after,
-        through,
+        through: position(Math.max(0, Math.min(through, (query.before ?? through + 1) - 1))),
         limit: query.limit,
+        ...(query.before !== undefined && { newestFirst: true as const }),
+        ...(query.since !== undefined && { since: query.since }),
+        ...(query.until !== undefined && { until: query.until }),
         ...(item !== undefined && { item }),
         ...(query.customer !== undefined && { customer: query.customer }),
         ...(query.key && { key: query.key }),
         ...(query.subjects && { subjects: query.subjects }),
         ...(query.prices && { prices: query.prices }),
       },
-      query.order !== undefined
-        ? changeSourcesForOrder(present(this.#storedRows.order(query.order), "the order"), after, (at) =>
-            this.#journal.find((row) => row.position === at),
-          )
-        : {
-            orders: this.#orders.filter(isNew),
-            cancellations: this.#cancellations.filter(isNew),
-            journal: this.#journal.filter(isNew),
-            orderOf: ({ order }) => present(this.#storedRows.order(order), `order ${order}`),
-          },
+      [
+        query.order !== undefined
+          ? changeSourcesForOrder(present(this.#storedRows.order(query.order), "the order"), after, (at) =>
+              this.#journal.find((row) => row.position === at),
+            )
+          : {
+              orders: this.#orders.filter(isNew),
+              cancellations: this.#cancellations.filter(isNew),
+              journal: this.#journal.filter(isNew),
+              orderOf: ({ order }) => present(this.#storedRows.order(order), `order ${order}`),
+            },
+      ],
       () => ++rows >= this.scannedRowsMax,
     );
   }

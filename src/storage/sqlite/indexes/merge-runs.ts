@@ -17,8 +17,9 @@
 import type Database from "better-sqlite3";
 import { assert } from "../../../lib/assert.ts";
 import type { RunIndex } from "../tables/sql-schema.ts";
-import { blockDamage, type StoredBlock, selectBlocksSql, verifiedEntries } from "./block-checksums.ts";
+import { blockDamage, type StoredBlock, verifiedEntries } from "./block-checksums.ts";
 import {
+  blockAfterSql,
   blockView,
   blockWriter,
   entriesPerBlock,
@@ -142,9 +143,7 @@ export function runMerger(
   const live = liveRunsReader(database, index);
   const begin = database.prepare(`INSERT INTO ${index}_runs (level, live, first, next) VALUES (?, 0, ?, ?)`);
   const setLive = database.prepare(`UPDATE ${index}_runs SET live = ? WHERE id = +?`);
-  const blockAfter = database.prepare<number[], StoredBlock>(
-    `${selectBlocksSql(index)} WHERE run = +? AND (hash, place) > (+?, +?) ORDER BY hash, place LIMIT 1`,
-  );
+  const blockAfter = database.prepare<number[], StoredBlock>(blockAfterSql(index));
   const blocks = blockWriter(database, index);
   const remove = obsoleteBlockRemover(database, index);
   /** Merges in progress, keyed by the tier of their inputs. */

@@ -1,13 +1,11 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
-import Database from "better-sqlite3";
 import { goods, idempotencyKeyId, named, order, Shop } from "../../../app/fixture.test-support.ts";
 import type { Command } from "../../../app/schema.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { logIndex, type OrderNumber, orderNumber, term } from "../../../lib/units.ts";
 import { safeDefaultsSince } from "../../../market/versions.ts";
 import { Scratch } from "../scratch.test-support.ts";
-import { sharedPaymentFinder } from "./shared-payments.ts";
 
 const scratch = new Scratch();
 beforeEach(() => scratch.begin());
@@ -56,7 +54,7 @@ test("the store finds each purchase that shares a payment, and no untouched one 
     if (step % 400 !== 0) continue;
     const found: number[] = [];
     for (let before: OrderNumber | undefined = orderNumber(next); before !== undefined; ) {
-      const page = await store.orders({ unsettled: true, orShared: true, before, limit: next + 1 });
+      const page = await store.orders({ unsettled: true, mayNeedStaff: true, before, limit: next + 1 });
       found.push(...page.numbers);
       before = page.next;
     }
@@ -70,24 +68,4 @@ test("the store finds each purchase that shares a payment, and no untouched one 
       [],
     );
   }
-});
-
-test("a scan looks for corrected payments before and after the orders, however many those are", () => {
-  let searches = 0;
-  const verbose = (sql: unknown): void => {
-    if (`${sql}`.includes("FROM payment_events")) searches++;
-  };
-  const database = new Database(":memory:", { verbose }).exec(`
-    CREATE TABLE payment_events (number, position, digest);
-    CREATE TABLE orders AS WITH RECURSIVE counted (number) AS (
-      SELECT 0 UNION SELECT number + 1 FROM counted WHERE number < 3000
-    ) SELECT number, 'pi_' || number AS reference FROM counted`);
-  const finder = sharedPaymentFinder(
-    database,
-    () => undefined,
-    () => [],
-  );
-  while (!finder.scanStep());
-  database.close();
-  assert.equal(searches, 2);
 });

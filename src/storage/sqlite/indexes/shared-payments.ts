@@ -1,52 +1,52 @@
 /**
  * Finds the purchases that name the same payment as another. A stored index would slow every checkout down, so the
  * reader scans the references when it is first asked, and later only the new ones. A Bloom filter of their digests
- * tells which few references are worth a look-up. A purchase stays found after a correction, so the caller must check.
+ * tells which few references are worth a look-up. A purchase may be found although it was corrected, so the caller must check.
  * If the other order was erased before it was scanned, a purchase may be missed. It is still listed once it has a refund.
  */
 import type Database from "better-sqlite3";
-import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import { hash128 } from "../../../lib/hash128.ts";
 import { currentDigest, currentReference, referenceDigest } from "../../../market/money/order-payment.ts";
 import { sharersMax } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { KeyBloomFilter } from "./key-filter.ts";
 
-const ordersPerStep = 256;
-/** More than the orders, because each step sorts the remaining events. */
-const eventsPerStep = 8_192;
+const rowsPerStep = 256;
 
+interface PaymentListener {
+  /** Gets the first order of a purchase that shares a payment. */
+  onShared(number: number): void;
+  /** Gets the digest of every reference that is scanned. */
+  onNamed(digest: number): void;
+}
+
+/** Returns a function that scans some more references, and returns true if none is left. */
 export function sharedPaymentFinder(
   database: Database.Database,
   read: (number: number) => OrderState | undefined,
   ofReference: (reference: string, after: number, before: number) => Iterable<number>,
-) {
+  { onShared, onNamed }: PaymentListener,
+): () => boolean {
   const nextEvents = database
-    .prepare<number[], [position: number, number: number, digest: number]>(
-      "SELECT position, number, digest FROM payment_events WHERE digest IS NOT NULL AND (position, number) > (+?, +?) " +
-        `ORDER BY position, number LIMIT ${eventsPerStep}`,
+    .prepare<number[], [position: number, number: number, digest: number | null]>(
+      "SELECT position, number, digest FROM payment_events WHERE (position, number) > (+?, +?) " +
+        `ORDER BY position, number LIMIT ${rowsPerStep}`,
     )
     .raw();
   const nextOrders = database
     .prepare<number[], [number: number, reference: string | null]>(
-      `SELECT number, reference FROM orders WHERE number > +? ORDER BY number LIMIT ${ordersPerStep}`,
+      `SELECT number, reference FROM orders WHERE number > +? ORDER BY number LIMIT ${rowsPerStep}`,
     )
     .raw();
   const [seen, digestBytes] = [new KeyBloomFilter(), Buffer.alloc(8)];
-  /** The first orders of the purchases that were found, ascending. */
-  const found: number[] = [];
-  let [lastEvent, lastOrder, hasMoreOrders] = [[-1, -1], -1, false];
-
-  const placeOf = (number: number): number =>
-    firstIndexWhere(0, found.length, (i) => (found[i] ?? 0) >= number);
-  const has = (number: number): boolean => found[placeOf(number)] === number;
+  let [lastEvent, lastOrder] = [[-1, -1], -1];
 
   const parentOf = ({ order }: OrderState) => order.details?.exchange && read(order.details.exchange.of);
 
   function add(state: OrderState): void {
     const [parent, { number }] = [parentOf(state), state.order];
     if (parent !== undefined) add(parent);
-    else if (!has(number)) found.splice(placeOf(number), 0, number);
+    else onShared(number);
   }
 
   /** Reads an order if it names this payment, and has not merely inherited it. */
@@ -58,6 +58,7 @@ export function sharedPaymentFinder(
   }
 
   function examine(number: number, digest: number): void {
+    onNamed(digest);
     digestBytes.writeDoubleLE(digest);
     const key = hash128(digestBytes);
     const state = seen.mayHave(key) ? readNaming(number, digest) : undefined;
@@ -76,28 +77,19 @@ export function sharedPaymentFinder(
       }
   }
 
-  return {
-    /** Scans some more references, and returns true if none is left. Erased ones come first: only text finds a placed order. */
-    scanStep(): boolean {
-      // Finding new events reads all of them, so it is not repeated between the steps through the orders.
-      const skipsEvents = hasMoreOrders;
-      const events = skipsEvents ? [] : nextEvents.all(...lastEvent);
-      for (const [position, number, digest] of events) {
-        examine(number, digest);
-        lastEvent = [position, number];
-      }
-      if (events.length === eventsPerStep) return false;
-      const orders = nextOrders.all(lastOrder);
-      for (const [number, reference] of orders) {
-        if (reference !== null) examine(number, referenceDigest(reference));
-        lastOrder = number;
-      }
-      hasMoreOrders = orders.length === ordersPerStep;
-      return !hasMoreOrders && !skipsEvents;
-    },
-    has,
-    *between(after: number, before: number): Iterable<number> {
-      for (let i = placeOf(before) - 1; (found[i] ?? after) > after; i--) yield found[i] as number;
-    },
+  return () => {
+    // Erased references come first, because only its text finds a placed order.
+    const events = nextEvents.all(...lastEvent);
+    for (const [position, number, digest] of events) {
+      if (digest !== null) examine(number, digest);
+      lastEvent = [position, number];
+    }
+    if (events.length === rowsPerStep) return false;
+    const orders = nextOrders.all(lastOrder);
+    for (const [number, reference] of orders) {
+      if (reference !== null) examine(number, referenceDigest(reference));
+      lastOrder = number;
+    }
+    return orders.length < rowsPerStep;
   };
 }

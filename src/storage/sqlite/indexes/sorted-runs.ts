@@ -1,6 +1,6 @@
 /**
  * The indexes that find rows by values in random order: orders by item, customer or reference, stored replies by
- * idempotency key, and journal rows by the key of a change.
+ * idempotency key, journal rows by the key of a change, and changes by item.
  *
  * Each *entry* of an index is a 32-bit hash of such a value, and the row's *number*: an order's number, or else a
  * position. Entries are stored in sorted *runs*. A run has the entries of consecutive rows, in blocks of up to 500. As
@@ -83,11 +83,15 @@ export type SearchRuns = (
   before: number,
 ) => Iterable<number>;
 
+const blockUpToSql = (index: RunIndex): string =>
+  `${selectBlocksSql(index)} WHERE run = +? AND (hash, place) <= (+?, +?) ORDER BY hash DESC, place DESC LIMIT 1`;
+
+export const blockAfterSql = (index: RunIndex): string =>
+  `${selectBlocksSql(index)} WHERE run = +? AND (hash, place) > (+?, +?) ORDER BY hash, place LIMIT 1`;
+
 /** List and search the runs in one transaction, because the writer may merge and delete them between two. */
 export function runSearcher(database: Database.Database, index: RunIndex): SearchRuns {
-  const blockUpTo = database.prepare<number[], StoredBlock>(
-    `${selectBlocksSql(index)} WHERE run = +? AND (hash, place) <= (+?, +?) ORDER BY hash DESC, place DESC LIMIT 1`,
-  );
+  const blockUpTo = database.prepare<number[], StoredBlock>(blockUpToSql(index));
   function* search(run: IndexRun, hash: number, after: number, before: number): Iterable<number> {
     for (let upTo = Math.min(before, run.next) - 1 - run.first; upTo >= 0; ) {
       const stored = blockUpTo.get(run.id, hash, upTo);
@@ -106,6 +110,30 @@ export function runSearcher(database: Database.Database, index: RunIndex): Searc
   }
   return function* (runs, hash, after, before) {
     for (const run of runs.toReversed()) if (run.next > after + 1) yield* search(run, hash, after, before);
+  };
+}
+
+/** Like `runSearcher`, but the lowest number comes first. */
+export function ascendingRunSearcher(database: Database.Database, index: RunIndex): SearchRuns {
+  const blockUpTo = database.prepare<number[], StoredBlock>(blockUpToSql(index));
+  const blockAfter = database.prepare<number[], StoredBlock>(blockAfterSql(index));
+  function* search(run: IndexRun, hash: number, after: number, before: number): Iterable<number> {
+    let place = Math.max(-1, after - run.first);
+    for (let stored = blockUpTo.get(run.id, hash, place) ?? blockAfter.get(run.id, hash, place); stored; ) {
+      const block = blockView(verifiedEntries(stored));
+      for (let at = lastEntryUpTo(block, hash, place) + 1; at < block.byteLength / entryBytes; at++) {
+        place = entryPlaceAt(block, at);
+        if (entryHashAt(block, at) !== hash || run.first + place >= Math.min(before, run.next)) return;
+        yield run.first + place;
+      }
+      const { id } = stored;
+      stored = blockAfter.get(run.id, hash, place);
+      if (stored?.id === id) throw blockDamage("is out of order");
+    }
+  }
+  return function* (runs, hash, after, before) {
+    for (const run of runs)
+      if (run.next > after + 1 && run.first < before) yield* search(run, hash, after, before);
   };
 }
 

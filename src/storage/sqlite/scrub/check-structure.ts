@@ -1,5 +1,6 @@
 /** Verifies the structure of the file. Reading rows relies on it: a search in a damaged tree may never end. */
 import Database from "better-sqlite3";
+import { changeMarkSql } from "../indexes/change-index.ts";
 import { hasFormat, upgradeFile } from "../tables/file-upgrades.ts";
 import { allTablesSql, runIndexes } from "../tables/sql-schema.ts";
 import type { Check } from "./check.ts";
@@ -67,6 +68,9 @@ const impossibleRows: readonly (readonly [problem: string, from: string])[] = [
         `${table} WHERE position > ifnull((SELECT position FROM search_mark), 0)`,
       ] as const,
   ),
+  ["change_mark is ahead of the state", "change_mark WHERE position > (SELECT position FROM state)"],
+  ["change_hours is ahead of change_mark", `change_hours WHERE max(first, last) > ${changeMarkSql}`],
+  ["change_runs is ahead of change_mark", `change_runs WHERE live AND next - 1 > ${changeMarkSql}`],
   ...runIndexes.flatMap((index) => [
     [
       `two runs in ${index}_runs overlap`,

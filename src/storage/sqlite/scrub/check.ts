@@ -14,7 +14,7 @@ export type Check = (
   pace: () => void,
 ) => string | undefined;
 
-const rowsPerTransaction = 250;
+export const rowsPerTransaction = 250;
 
 /**
  * Passes a table's rows to `checkRange`, one range in each transaction, and returns the first problem. `checkRange` must

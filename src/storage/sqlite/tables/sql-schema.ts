@@ -52,7 +52,7 @@ CREATE VIEW IF NOT EXISTS answer_keys AS
 `;
 
 /** The indexes that consist of sorted runs, named after the rows that they find. */
-export const runIndexes = ["order", "answer", "journal"] as const;
+export const runIndexes = ["order", "answer", "journal", "change"] as const;
 export type RunIndex = (typeof runIndexes)[number];
 
 /**
@@ -135,11 +135,27 @@ CREATE TABLE IF NOT EXISTS payment_events (
   PRIMARY KEY (number, position)
 ) STRICT, WITHOUT ROWID;
 CREATE INDEX IF NOT EXISTS payment_events_by_digest ON payment_events (digest, number) WHERE digest IS NOT NULL;
+CREATE INDEX IF NOT EXISTS payment_events_by_position ON payment_events (position);
 CREATE TABLE IF NOT EXISTS order_events (
   number INTEGER NOT NULL,
   position INTEGER NOT NULL,
   PRIMARY KEY (number, position)
 ) STRICT, WITHOUT ROWID;
+CREATE INDEX IF NOT EXISTS order_events_by_position ON order_events (position);
+`;
+
+/** See change-index.ts. */
+const changeIndexSql = `
+CREATE TABLE IF NOT EXISTS change_hours (
+  first INTEGER PRIMARY KEY,
+  last INTEGER NOT NULL,
+  hour INTEGER NOT NULL
+) STRICT;
+CREATE INDEX IF NOT EXISTS change_hours_by_hour ON change_hours (hour, last);
+CREATE TABLE IF NOT EXISTS change_mark (
+  one INTEGER PRIMARY KEY CHECK (one = 1),
+  position INTEGER NOT NULL
+) STRICT;
 `;
 
 /**
@@ -285,7 +301,7 @@ CREATE TABLE IF NOT EXISTS batches (
   position INTEGER PRIMARY KEY,
   place INTEGER NOT NULL
 ) STRICT;
-${runIndexes.map(runTablesSql).join("")}${legacyIndexesSql}${clockAndJournalTablesSql}${detailTablesSql}${journalKeysSql}${orderIndexesSql}${searchIndexSql}${revenueSumsSql}${stateSealSql}${schema.tables.map(createTableSql).join("")}`;
+${runIndexes.map(runTablesSql).join("")}${legacyIndexesSql}${clockAndJournalTablesSql}${detailTablesSql}${journalKeysSql}${orderIndexesSql}${searchIndexSql}${changeIndexSql}${revenueSumsSql}${stateSealSql}${schema.tables.map(createTableSql).join("")}`;
 
 /**
  * The index of stored replies by idempotency key, in files without runs of keys. It is dropped while a state is copied

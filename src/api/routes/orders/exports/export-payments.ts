@@ -17,7 +17,7 @@ import {
 import type { OrderState } from "../../../../market/tables/rows.ts";
 import { TurnWorkBudget } from "../../../../market/values/work.ts";
 import type { Cell, CsvLineFormatter } from "../../../http/exports/csv-table.ts";
-import { isInPeriod, type Period, type TableReads } from "../../../http/exports/table-reads.ts";
+import { isInPeriod, type TableReads } from "../../../http/exports/table-reads.ts";
 import { type OrderConditions, toOrderSelection } from "../reading/order-conditions.ts";
 import { readUnpaid, type Unpaid } from "../reading/read-unpaid.ts";
 
@@ -172,21 +172,31 @@ const paymentsLayouts = {
   },
 } as const satisfies Readonly<Record<string, PaymentsLayout>>;
 
-/** Finds a range of order numbers that includes every order placed or changed in the period. */
-async function findChangedOrderRange(
+/** Changed orders are remembered in blocks of this many numbers, so that a long period takes little memory. */
+const ordersPerBlock = 8;
+
+/** Yields the selected orders that were placed or changed in the period, and some of their neighbors, oldest first. */
+async function* readChangedOrders(
   reads: TableReads,
-  period: Period,
-): Promise<{ readonly first: number; readonly end: number }> {
-  if (period.since === undefined) return { first: 0, end: Number.MAX_SAFE_INTEGER };
-  let [first, end] = [Number.MAX_SAFE_INTEGER, 0];
-  for await (const rows of reads.changes(period)) {
+  conditions: OrderConditions,
+): AsyncGenerator<readonly OrderState[], void> {
+  const { since, until, ...others } = conditions;
+  if ((since ?? until) === undefined) return yield* reads.orders(toOrderSelection(others));
+  const blocks = new Set<number>();
+  for await (const rows of reads.changes(conditions))
     for (const change of rows.flatMap(({ changes }) => changes)) {
       if (!("order" in change) || change.order === undefined) continue;
       const number = typeof change.order === "number" ? change.order : change.order.number;
-      [first, end] = [Math.min(first, number), Math.max(end, number + 1)];
+      blocks.add(Math.floor(number / ordersPerBlock));
     }
+  for (const first of Float64Array.from(blocks).sort()) {
+    if (blocks.has(first - 1)) continue;
+    let end = first;
+    while (blocks.has(end)) end++;
+    const after = Math.max(others.after ?? -1, first * ordersPerBlock - 1);
+    const before = Math.min(others.before ?? Number.MAX_SAFE_INTEGER, end * ordersPerBlock);
+    if (before > after + 1) yield* reads.orders(toOrderSelection({ ...others, after, before }));
   }
-  return { first, end };
 }
 
 /**
@@ -214,10 +224,7 @@ export async function* exportPayments(
     ...["order_number", "at", "kind", ...headings, "currency", "reference", "refund_reference", "customer"],
     ...(table.lastHeadings ?? []),
   ]);
-  const { first, end } = await findChangedOrderRange(reads, conditions);
-  const { since, until, after = -1, before = end, ...others } = conditions;
-  const range = { after: Math.max(after, first - 1), before: Math.min(before, end) };
-  for await (const orders of reads.orders(toOrderSelection({ ...others, ...range }))) {
+  for await (const orders of readChangedOrders(reads, conditions)) {
     const credited = await findCreditedOrders(reads, orders);
     const placed = orders.filter(({ order }) => isInPeriod(conditions, order.at));
     const unpaid = await readUnpaid(reads, table.lastHeadings?.includes("unpaid") ? placed : []);

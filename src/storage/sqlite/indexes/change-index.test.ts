@@ -1,0 +1,198 @@
+import assert from "node:assert/strict";
+import { afterEach, beforeEach, test } from "node:test";
+import { setTimeout } from "node:timers/promises";
+import Database from "better-sqlite3";
+import { schema } from "../../../app/schema.ts";
+import { ByteReader } from "../../../lib/bytes.ts";
+import { byDepth, testSeed } from "../../../lib/depth.test-support.ts";
+import { itemId, logIndex, position, term } from "../../../lib/units.ts";
+import type { ChangeRow } from "../../../market/changes/change.ts";
+import type { ChangesFilter } from "../../../market/state/changes-page.ts";
+import type { RowChanges } from "../../../market/state/state.ts";
+import { findAllChanges } from "../../store/all-pages.test-support.ts";
+import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
+import { openMemoryStore } from "../../store/memory-store.ts";
+import type { Store } from "../../store/port.ts";
+import { prepareQueries } from "../queries.ts";
+import { revenueWriter } from "../revenue/revenue-writer.ts";
+import { Scratch } from "../scratch.test-support.ts";
+import { EntryGroup } from "../tables/entry-group.ts";
+import { allTablesSql } from "../tables/sql-schema.ts";
+import { createMemoryDatabase, entriesWriter } from "../write-entries.test-support.ts";
+import { groupWriter } from "../write-group.ts";
+import { changeIndexWriter } from "./change-index.ts";
+import { drawnShop, itemNames } from "./drawn-shop.test-support.ts";
+import { indexWriter } from "./index-writer.ts";
+import { runWriter } from "./run-writer.ts";
+import { ascendingRunSearcher, liveRunsReader } from "./sorted-runs.ts";
+
+const scratch = new Scratch();
+beforeEach(() => scratch.begin());
+afterEach(() => scratch.end());
+
+type Reader = Pick<Store, "changes">;
+
+function append<S extends Store>(store: S, entries: readonly RowChanges[]): S {
+  for (const rows of entries) store.append(logIndex(rows.counters.position), term(1), rows);
+  return store;
+}
+
+async function readAllPages(reader: Reader, first: ChangesFilter): Promise<readonly ChangeRow[]> {
+  const found: ChangeRow[] = [];
+  for (let filter = first; filter.after < filter.through; ) {
+    const { rows, next } = await reader.changes(filter);
+    const bytes = new ByteReader(rows);
+    for (let left = bytes.varint(); left > 0; left--) found.push(schema.changeRow.read(bytes));
+    filter = filter.newestFirst
+      ? { ...filter, through: position(Math.max(0, next - 1)) }
+      : { ...filter, after: next };
+  }
+  return found;
+}
+
+/** Selects from the whole feed. */
+function scan(feed: readonly ChangeRow[], filter: ChangesFilter): readonly ChangeRow[] {
+  const { after, through, item, prices, since = 0, until = Number.POSITIVE_INFINITY } = filter;
+  const selected = feed
+    .filter((row) => row.position > after && row.position <= through && row.at >= since && row.at < until)
+    .map((row) => ({
+      ...row,
+      changes: row.changes.filter((change) => {
+        const moves = schema.movements(change).some(({ id }) => id === item);
+        const reprices =
+          "formerPriceMinor" in change && "item" in change && Reflect.get(Object(change.item), "id") === item;
+        return (
+          item === undefined || (prices === "only" ? reprices : moves || (prices === "include" && reprices))
+        );
+      }),
+    }))
+    .filter(({ changes }) => changes.length > 0);
+  return filter.newestFirst
+    ? selected.map((row) => ({ ...row, changes: row.changes.toReversed() })).reverse()
+    : selected;
+}
+
+async function assertEqualsScan(
+  reader: Reader,
+  model: Store,
+  { below, pick }: ReturnType<typeof drawnShop>,
+  message: string,
+): Promise<void> {
+  const end = (await model.load()).state?.counters.position ?? assert.fail();
+  const feed = await findAllChanges(model, { through: end, limit: 1_000_000 });
+  for (let i = 0; i < 12; i++) {
+    const [item, since] = [itemId(1 + below(itemNames.length)), pick(feed).at + below(3) - 1];
+    const until = since + pick([1, 45 * 60_000, 86_400_000]);
+    const filter: ChangesFilter = {
+      after: position(below(2) * pick(feed).position),
+      through: pick([end, end, pick(feed).position]),
+      limit: pick([3, 1_000]),
+      ...pick([{}, { item }, { item, prices: pick(["include", "only"] as const) }]),
+      ...pick([{}, { since, until }, pick([{ since }, { until }])]),
+      ...(below(3) === 0 && { newestFirst: true }),
+    };
+    assert.deepEqual(
+      await readAllPages(reader, filter),
+      scan(feed, filter),
+      `${message}: ${JSON.stringify(filter)}`,
+    );
+  }
+}
+
+test("changes by item, by period and backward equal a scan of the feed, however far the index lags", async (t) => {
+  for (let seed = testSeed; seed < testSeed + byDepth(2, 40); seed++) {
+    const [shop, model, database] = [drawnShop(seed), openMemoryStore(), createMemoryDatabase()];
+    t.after(() => database.close());
+    const write = groupWriter(database, indexWriter(database), revenueWriter(database));
+    const queries = prepareQueries(database);
+    for (let round = 0; round < 8; round++) {
+      const [entries, group] = [shop.draw(50), new EntryGroup()];
+      for (const rows of entries) group.add(logIndex(rows.counters.position), term(1), rows);
+      write(group.seal());
+      append(model, entries);
+      const index = changeIndexWriter(database, { lagMax: 0, stepMs: shop.pick([0, 0, 1_000]) });
+      for (let steps = shop.below(60); steps > 0; steps--) database.transaction(index.step)();
+      const reader: Reader = { changes: async (filter) => queries.changes(filter) };
+      await assertEqualsScan(reader, model, shop, `BAZAAR_TEST_SEED=${seed}, round ${round}`);
+    }
+    assert.deepEqual(queries.digest().problems, []);
+  }
+});
+
+test("an item's changes and a day's changes take as many statements after ten times the history", (t) => {
+  let statements = 0;
+  const database = new Database(":memory:", { verbose: () => statements++ }).exec(allTablesSql);
+  t.after(() => database.close());
+  database.exec("INSERT INTO market VALUES (1, 'a', 1, NULL)");
+  const [shop, write, { changes }] = [drawnShop(1), entriesWriter(database), prepareQueries(database)];
+  const first = shop.draw(100);
+  const since = first.flatMap(({ orders }) => orders)[0]?.at ?? assert.fail();
+  const counts = [first, shop.draw(900)].map((entries) => {
+    write(entries);
+    const whole = { after: position(0), through: entries.at(-1)?.counters.position ?? assert.fail() };
+    const filters = [
+      { since, until: since + 1, limit: 1_000 },
+      { item: itemId(99), limit: 1_000 },
+      { item: itemId(99), limit: 1_000, newestFirst: true },
+    ] as const;
+    return filters.map((filter) => {
+      statements = 0;
+      assert.equal(changes({ ...whole, ...filter }).next, "newestFirst" in filter ? 0 : whole.through);
+      return statements;
+    });
+  });
+  for (const [i, count] of (counts[1] ?? []).entries())
+    assert.ok(count <= 2 * (counts[0]?.[i] ?? 0), `${counts}`);
+});
+
+test("a store builds the index by itself for a file that lacks it, and for a copied state", async () => {
+  const [shop, model] = [drawnShop(testSeed), openMemoryStore()];
+  const query = <T>(use: (database: Database.Database) => T): T => {
+    const database = new Database(scratch.file);
+    try {
+      return use(database);
+    } finally {
+      database.close();
+    }
+  };
+  async function assertCatchesUp(store: Store): Promise<void> {
+    const entries = shop.draw(5);
+    append(model, entries);
+    await append(store, entries).flush();
+    await assertEqualsScan(store, model, shop, "while the index lags");
+    const caughtUp = "SELECT 1 FROM change_mark, state WHERE change_mark.position >= state.position - 256";
+    while (query((database) => database.prepare(caughtUp).get()) === undefined) await setTimeout(10);
+    await assertEqualsScan(store, model, shop, "with the index");
+    assert.deepEqual((await store.digest()).problems, []);
+  }
+  append(model, shop.draw(300));
+  const store = await scratch.open();
+  await copyWholeSnapshot(await model.openSnapshot(), await store.beginCopy());
+  await assertCatchesUp(store);
+  await store.close();
+  query((database) => {
+    for (const table of ["runs", "blocks", "checksums", "hours", "mark"])
+      database.exec(`DROP TABLE change_${table}`);
+    database.exec("DROP INDEX order_events_by_position; DROP INDEX payment_events_by_position");
+  });
+  await assertCatchesUp(await scratch.open());
+});
+
+test("an ascending search finds a hash's numbers across blocks and runs", (t) => {
+  const database = new Database(":memory:").exec(allTablesSql);
+  t.after(() => database.close());
+  const [{ below }, writer] = [drawnShop(testSeed), runWriter(database, "change")];
+  const hashes = Array.from({ length: 9_000 }, () => 2 * below(3) + 1);
+  for (const [number, hash] of hashes.entries()) {
+    writer.put(hash, number);
+    if (number % 1_000 === 999) writer.end();
+  }
+  const [runs, search] = [liveRunsReader(database, "change")(), ascendingRunSearcher(database, "change")];
+  for (let i = 0; i < 100; i++) {
+    const [hash, after, before] = [below(7), below(6_000) - 100, 3_000 + below(7_000)];
+    assert.deepEqual(
+      [...search(runs, hash, after, before)],
+      [...hashes.keys()].filter((number) => hashes[number] === hash && number > after && number < before),
+    );
+  }
+});

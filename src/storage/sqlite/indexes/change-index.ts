@@ -1,0 +1,147 @@
+/**
+ * Finds the changes of an item or of a period. The index has no personal data, so erasures leave it alone.
+ *
+ * - The sorted runs `change` list the positions at which each item's stock or price has changed.
+ * - `change_hours` has a row for each stretch of consecutive changes whose times lie in the same hour. It assumes
+ *   nothing about clocks: a wrong time only begins another stretch.
+ * - `change_mark` is the position up to which both are complete. Readers scan the changes after it.
+ *
+ * No order waits for this index. The writer thread builds it from stored rows, in short steps between its transactions.
+ * So an older file, a restored backup and a copied state need no migration of their own: their mark is merely low.
+ */
+import Database from "better-sqlite3";
+import { schema } from "../../../app/schema.ts";
+import type { ChangeRow } from "../../../market/changes/change.ts";
+import { type ChangesFilter, mergeByPosition } from "../../../market/state/changes-page.ts";
+import { toReadFailure } from "../file/file-failure.ts";
+import { changeSourcesReader, type PositionRange } from "../tables/change-sources.ts";
+import { hashOfItem } from "./order-hashes.ts";
+import { runWriter } from "./run-writer.ts";
+import { ascendingRunSearcher, liveRunsReader, runSearcher } from "./sorted-runs.ts";
+
+export const changeMarkSql = "ifnull((SELECT position FROM change_mark), 0)";
+
+export const hourOf = (at: number): number => Math.floor(at / 3_600_000);
+
+const hashOfPrice = (item: number): number => hashOfItem(-item);
+
+/** The hashes under which a row is indexed. A change of an item's price is also listed with those of its stock. */
+export function hashesOfRow({ changes }: ChangeRow): readonly number[] {
+  return changes.flatMap((change) => {
+    const repriced = schema.kindOfChange(change).repricedItem?.(change);
+    const hashes = schema.movements(change).map(({ id }) => hashOfItem(id));
+    return repriced === undefined ? hashes : [...hashes, hashOfItem(repriced), hashOfPrice(repriced)];
+  });
+}
+
+interface Stretch {
+  readonly first: number;
+  readonly last: number;
+  readonly hour: number;
+}
+
+/** Create a new writer after a transaction has failed. */
+export interface ChangeIndexWriter {
+  /** Whether `step` should be called. */
+  readonly isBehind: boolean;
+  /** Indexes the next changes. Call it in a transaction. */
+  step(): void;
+}
+
+/** `lagMax` is how many positions may stay unindexed. A step ends with the first change after `stepMs`. */
+export function changeIndexWriter(
+  database: Database.Database,
+  { lagMax, stepMs } = { lagMax: 256, stepMs: 25 },
+): ChangeIndexWriter {
+  // The rows of an unfinished copy may be removed again.
+  const unindexed = database
+    .prepare<[], PositionRange>(
+      `SELECT ${changeMarkSql} AS mark, position FROM state WHERE position > mark + ${lagMax} AND NOT EXISTS (SELECT 1 FROM copying)`,
+    )
+    .raw();
+  const lastStretch = database.prepare<[], Stretch>("SELECT * FROM change_hours ORDER BY first DESC LIMIT 1");
+  const putStretch = database.prepare<Stretch>("REPLACE INTO change_hours VALUES ($first, $last, $hour)");
+  const setMark = database.prepare("REPLACE INTO change_mark VALUES (1, ?)");
+  const sources = changeSourcesReader(database);
+  const runs = runWriter(database, "change");
+
+  /** Returns the new mark. */
+  function index(range: PositionRange): number {
+    const untilMs = performance.now() + stepMs;
+    let [stretch, mark] = [lastStretch.get(), range[1]];
+    for (const row of mergeByPosition(schema, sources.within(range))) {
+      const [{ position }, hour] = [row, hourOf(row.at)];
+      for (const hash of hashesOfRow(row)) runs.put(hash, position);
+      if (stretch !== undefined && stretch.hour !== hour) putStretch.run(stretch);
+      stretch = { first: stretch?.hour === hour ? stretch.first : position, last: position, hour };
+      if (performance.now() < untilMs) continue;
+      mark = position;
+      break;
+    }
+    if (stretch !== undefined) putStretch.run(stretch);
+    runs.end();
+    return mark;
+  }
+
+  return {
+    get isBehind() {
+      return unindexed.get() !== undefined;
+    },
+    step() {
+      const range = unindexed.get();
+      try {
+        if (range !== undefined) setMark.run(index(range));
+      } catch (error) {
+        // SQLite's own errors may mean that the disk is full.
+        throw error instanceof Database.SqliteError ? error : toReadFailure(database.name, error, false);
+      }
+    },
+  };
+}
+
+/**
+ * Returns a function that yields disjoint ranges, which contain all changes that the filter selects, in the filter's
+ * order. Use them within one transaction.
+ */
+export function changeRangeFinder(
+  database: Database.Database,
+): (filter: ChangesFilter) => Iterable<PositionRange> {
+  const selectMark = database.prepare<[], number>(`SELECT ${changeMarkSql}`).pluck();
+  const live = liveRunsReader(database, "change");
+  const [ascending, descending] = [ascendingRunSearcher(database, "change"), runSearcher(database, "change")];
+  // The unary plus makes SQLite search by hour, and not walk from the cursor to the present.
+  const nextStretches = database.prepare<number[], Stretch>(
+    "SELECT * FROM change_hours WHERE hour BETWEEN +? AND +? AND +last > +? ORDER BY +first LIMIT 64",
+  );
+
+  function* ofPeriod(since: number, until: number, [after, through]: PositionRange): Iterable<PositionRange> {
+    for (let done = after; done < through; ) {
+      const stretches = nextStretches.all(hourOf(since), hourOf(until - 1), done);
+      if (stretches.length === 0) return;
+      for (const { first, last } of stretches) {
+        yield [Math.max(done, first - 1), Math.min(last, through)];
+        done = Math.max(done, last);
+      }
+    }
+  }
+
+  function* indexed(filter: ChangesFilter, range: PositionRange): Iterable<PositionRange> {
+    const { item, prices, since, until, newestFirst } = filter;
+    if (item !== undefined) {
+      const [hash, search] = [
+        (prices === "only" ? hashOfPrice : hashOfItem)(item),
+        newestFirst ? descending : ascending,
+      ];
+      for (const position of search(live(), hash, range[0], range[1] + 1)) yield [position - 1, position];
+    } else if ((since ?? until) === undefined || newestFirst) yield range;
+    else yield* ofPeriod(since ?? 0, until ?? Number.MAX_SAFE_INTEGER, range);
+  }
+
+  return function* (filter) {
+    const { after, through, newestFirst } = filter;
+    const mark = Math.max(after, Math.min(through, selectMark.get() ?? 0));
+    if (newestFirst) yield [mark, through];
+    yield* indexed(filter, [after, mark]);
+    if (!newestFirst) yield [mark, through];
+  };
+}

@@ -1,0 +1,129 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import Database from "better-sqlite3";
+import { goods, idempotencyKeyId, named, order, Shop } from "../../../app/fixture.test-support.ts";
+import { type Command, latestRules } from "../../../app/schema.ts";
+import { needsStaff, purchaseForApi } from "../../../features/orders/shown-purchase.ts";
+import { byDepth, testSeed } from "../../../lib/depth.test-support.ts";
+import { logIndex, term } from "../../../lib/units.ts";
+import { currentDigest, currentReference } from "../../../market/money/order-payment.ts";
+import { isUnsettled } from "../../../market/money/purchase.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
+import { findAllOrders } from "../../store/all-pages.test-support.ts";
+import { openMemoryStore } from "../../store/memory-store.ts";
+import { prepareOrderQueries } from "../order-queries.ts";
+import { allTablesSql } from "../tables/sql-schema.ts";
+import { createMemoryDatabase, entriesWriter } from "../write-entries.test-support.ts";
+import { drawnShop } from "./drawn-shop.test-support.ts";
+
+function openOrdersReader(database: Database.Database): () => Promise<readonly number[]> {
+  const { byFilter } = prepareOrderQueries(database, () => 0);
+  const filter = { unsettled: true, mayNeedStaff: true, limit: 100_000 } as const;
+  return async () =>
+    (await findAllOrders({ orders: async (page) => byFilter(page) }, filter)).map(
+      ({ order }) => order.number,
+    );
+}
+
+/** Judges every purchase. `must` has the unsettled orders of those that need staff, and `may` all that may be found. */
+function scan(orders: readonly OrderState[]) {
+  const firstOf = new Map<number, number>();
+  for (const { order } of orders)
+    firstOf.set(order.number, firstOf.get(order.details?.exchange?.of ?? -1) ?? order.number);
+  const [must, may] = [[] as number[], [] as number[]];
+  const digests = orders.map((state) => currentDigest(state));
+  for (const states of Map.groupBy(orders, ({ order }) => firstOf.get(order.number)).values()) {
+    const named = states.filter((state) => currentReference(state)).map((state) => currentDigest(state));
+    const sharers = orders.filter((other, i) => named.includes(digests[i]) && !states.includes(other));
+    const former = states.flatMap((state) =>
+      (state.events ?? []).flatMap((event) => currentDigest(state, event.position) ?? []),
+    );
+    const [isNeeded, isNeededIfBlocked] = [[], former.filter((digest) => !named.includes(digest))].map(
+      (blockedPayments) =>
+        needsStaff(
+          purchaseForApi(
+            { states, missingOrders: [], blockedPayments },
+            sharers.map(({ order }) => order.number),
+            "program",
+          ),
+        ),
+    );
+    if (isNeeded) must.push(...states.filter(isUnsettled).map(({ order }) => order.number));
+    if (isNeeded || isNeededIfBlocked) may.push(...states.map(({ order }) => order.number));
+  }
+  return { must, may };
+}
+
+test("after each few changes, the store finds the purchases that a scan finds to need staff, and no others", async (t) => {
+  let [droppedCount, wokenCount] = [0, 0];
+  for (let seed = testSeed; seed < testSeed + byDepth(2, 60); seed++) {
+    const [shop, model, database] = [drawnShop(seed), openMemoryStore(), createMemoryDatabase()];
+    t.after(() => database.close());
+    const write = entriesWriter(database);
+    let [read, dropped] = [openOrdersReader(database), [] as readonly number[]];
+    for (let round = 0; round < 40; round++) {
+      const entries = shop.draw(1 + shop.below(16));
+      if (entries.length > 0) write(entries);
+      for (const rows of entries) model.append(logIndex(rows.counters.position), term(1), rows);
+      if (shop.below(20) === 0) read = openOrdersReader(database);
+      const orders = (await findAllOrders(model, { limit: 100_000 })).reverse();
+      const [found, { must, may }] = [await read(), scan(orders)];
+      assert.deepEqual(
+        {
+          missed: must.filter((number) => !found.includes(number)),
+          needless: found.filter((number) => !may.includes(number)),
+        },
+        { missed: [], needless: [] },
+        `BAZAAR_TEST_SEED=${seed}, round ${round}`,
+      );
+      wokenCount += dropped.filter((number) => found.includes(number)).length;
+      dropped = orders
+        .filter(isUnsettled)
+        .map(({ order }) => order.number)
+        .filter((number) => !found.includes(number));
+      droppedCount += dropped.length;
+    }
+  }
+  assert.ok(droppedCount > 0 && wokenCount > 0);
+});
+
+test("a settled refund is read once, and again when an order that was erased meanwhile names its payment", async (t) => {
+  let statements = 0;
+  const database = new Database(":memory:", { verbose: () => statements++ }).exec(allTablesSql);
+  t.after(() => database.close());
+  const [shop, write, read] = [new Shop(), entriesWriter(database), openOrdersReader(database)];
+  const send = (...bodies: object[]): void =>
+    write(
+      bodies.map(
+        (body) => shop.run([{ ...body, id: idempotencyKeyId(shop.market.position) } as Command]).rows,
+      ),
+    );
+  const buy = (reference: string) => ({
+    ...order(idempotencyKeyId(0), "buy", named("Rope", 1)),
+    reference,
+    customer: "ann",
+  });
+  send({
+    kind: "found",
+    rules: latestRules,
+    definition: { ...goods, items: [{ name: "Rope", priceMinor: 5, quantity: 999 }] },
+  });
+  const refunded = (_: unknown, order: number) => [
+    buy(`pay ${order}`),
+    { kind: "refund", order, refundMinor: 1, paidElsewhere: true },
+  ];
+  send(...Array.from({ length: 100 }, refunded).flat());
+  assert.deepEqual(await read(), []);
+  statements = 0;
+  assert.deepEqual(await read(), []);
+  assert.ok(statements < 15, `${statements} statements`);
+
+  send(
+    { ...buy("pay 7"), customer: "bob" },
+    { kind: "forget-customer", customer: "bob", orders: [100], changes: [] },
+  );
+  assert.deepEqual(await read(), [7]);
+
+  database.exec("INSERT INTO copying VALUES (1, hex(zeroblob(16)))");
+  await assert.rejects(read, { code: "unavailable" });
+});
