@@ -16,7 +16,7 @@ import { type DescendingList, intersectDescending } from "./indexes/intersect-de
 import { openPurchaseFinder } from "./indexes/open-purchases.ts";
 import { orderFinder } from "./indexes/order-finder.ts";
 import { paymentFinder, uniteDescending } from "./indexes/payment-index.ts";
-import { refundFinder } from "./indexes/refund-finder.ts";
+import { negativeRefundFinder } from "./indexes/refund-finder.ts";
 import { searchFinder } from "./search/search-finder.ts";
 import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "./tables/columns.ts";
 import { orderChangesSelector } from "./tables/order-changes.ts";
@@ -75,8 +75,8 @@ export function prepareOrderQueries(
     "SELECT 1 FROM state WHERE next_order > +$number AND NOT EXISTS (SELECT 1 FROM orders WHERE number = +$number) " +
       "AND NOT EXISTS (SELECT 1 FROM skipped_orders WHERE first <= +$number AND next > +$number)",
   );
-  const withReversal = refundFinder(database, "negative");
-  const { ofLaterReference, withMoneyChange } = paymentFinder(database);
+  const withReversal = negativeRefundFinder(database);
+  const { cancelled, ofLaterReference, withMoneyChange } = paymentFinder(database);
   const finder = orderFinder(database);
   const { ofSearch, ofUsedItem } = searchFinder(database);
   const ofFulfillment = fulfillmentFinder(database);
@@ -110,6 +110,8 @@ export function prepareOrderQueries(
     customer,
     reference,
     fulfillment,
+    status,
+    alsoCancelled = new Set(),
     owed,
     unsettled,
     mayNeedStaff,
@@ -125,6 +127,15 @@ export function prepareOrderQueries(
       if (search !== undefined) found.push((before) => ofSearch(search, after, before));
       if (uses !== undefined) found.push((before) => ofUsedItem(uses, after, before));
       if (owed) found.push((before) => withReversal(after, before));
+      if (status === "cancelled") {
+        const buffered = [...alsoCancelled].filter((number) => number > after).sort((a, b) => b - a);
+        found.push((before) =>
+          uniteDescending(
+            cancelled(after, before),
+            buffered.filter((number) => number < before),
+          ),
+        );
+      }
       if (unsettled) found.push((before) => (mayNeedStaff ? open.between : withMoneyChange)(after, before));
     }
     if (item !== undefined) found.push((before) => finder.ofItem(item, after, before));

@@ -1,7 +1,7 @@
 /** The reads that replicas narrow down equal a plain selection from the whole answer. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { testSeed } from "../../../lib/depth.test-support.ts";
+import { testSeed } from "../../../../scripts/test-seed.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { oldestServedRules } from "../../../market/versions.ts";
 import { shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import Database from "better-sqlite3";
+import { testSeed } from "../../../../scripts/test-seed.ts";
 import { schema } from "../../../app/schema.ts";
 import { ByteReader } from "../../../lib/bytes.ts";
-import { byDepth, testSeed } from "../../../lib/depth.test-support.ts";
+import { byDepth } from "../../../lib/depth.test-support.ts";
 import { itemId, logIndex, position, term } from "../../../lib/units.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import type { ChangesFilter } from "../../../market/state/changes-page.ts";
@@ -173,7 +174,8 @@ test("a store builds the index by itself for a file that lacks it, and for a cop
   query((database) => {
     for (const table of ["runs", "blocks", "checksums", "hours", "mark"])
       database.exec(`DROP TABLE change_${table}`);
-    database.exec("DROP INDEX order_events_by_position; DROP INDEX payment_events_by_position");
+    for (const index of ["order_events_by_position", "payment_events_by_position", "negative_refunds"])
+      database.exec(`DROP INDEX ${index}`);
   });
   await assertCatchesUp(await scratch.open());
 });

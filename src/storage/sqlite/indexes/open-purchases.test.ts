@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import Database from "better-sqlite3";
+import { testSeed } from "../../../../scripts/test-seed.ts";
 import { goods, idempotencyKeyId, named, order, Shop } from "../../../app/fixture.test-support.ts";
 import { type Command, latestRules } from "../../../app/schema.ts";
 import { needsStaff, purchaseForApi } from "../../../features/orders/shown-purchase.ts";
-import { byDepth, testSeed } from "../../../lib/depth.test-support.ts";
-import { logIndex, term } from "../../../lib/units.ts";
+import { byDepth } from "../../../lib/depth.test-support.ts";
+import { logIndex, orderNumber, term } from "../../../lib/units.ts";
 import { currentDigest, currentReference } from "../../../market/money/order-payment.ts";
 import { isUnsettled } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
@@ -85,6 +86,26 @@ test("after each few changes, the store finds the purchases that a scan finds to
     }
   }
   assert.ok(droppedCount > 0 && wokenCount > 0);
+});
+
+test("the cancelled orders and those with a debt equal a scan", async (t) => {
+  const [entries, model, database] = [
+    drawnShop(testSeed).draw(400),
+    openMemoryStore(),
+    createMemoryDatabase(),
+  ];
+  t.after(() => database.close());
+  entriesWriter(database)(entries);
+  for (const rows of entries) model.append(logIndex(rows.counters.position), term(1), rows);
+  const { byFilter } = prepareOrderQueries(database);
+  for (const condition of [{ status: "cancelled" }, { owed: true }] as const)
+    for (const more of [{}, { item: 1 }, { after: orderNumber(20), limit: 3 }]) {
+      const filter = { limit: 1_000, ...condition, ...more };
+      assert.deepEqual(
+        await findAllOrders({ orders: async (page) => byFilter(page) }, filter),
+        await findAllOrders(model, filter),
+      );
+    }
 });
 
 test("a settled refund is read once, and again when an order that was erased meanwhile names its payment", async (t) => {

@@ -26,6 +26,8 @@ import { readState, readUnfinishedCopyHash } from "../tables/tables.ts";
 import { sharedPaymentFinder } from "./shared-payments.ts";
 
 const ordersPerStep = 64;
+/** Once this many payments of dropped purchases are remembered, in about 20 MB, further purchases stay candidates. */
+const droppedPaymentsMax = 500_000;
 
 const changedOrdersSql = `${["cancellations", "returns", "order_events", "payment_events"]
   .map((table) => `SELECT position, number FROM ${table} WHERE (position, number) > (+$position, +$number)`)
@@ -109,6 +111,7 @@ export function openPurchaseFinder(
     const isNeeded = (blockedPayments: readonly number[]): boolean =>
       needsStaff(purchaseForApi({ ...purchase, blockedPayments }, sharers, undefined));
     if (isNeeded([]) || (former.length > 0 && isNeeded(former))) return true;
+    if (dropped.size >= droppedPaymentsMax) return true;
     for (const reference of referencesOf(purchase.states)) dropped.set(referenceDigest(reference), number);
     return false;
   }

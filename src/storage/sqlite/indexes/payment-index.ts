@@ -44,13 +44,15 @@ export function paymentFinder(database: Database.Database) {
     };
   };
   const withDigest = numbersIn("payment_events", "digest = +?");
+  const cancelled = numbersIn("cancellations");
   const sources = [
-    numbersIn("cancellations"),
+    cancelled,
     numbersIn("returns"),
     numbersIn("payment_events", "position NOT IN (SELECT position FROM erasures)"),
-    refundFinder(database, "all"),
+    refundFinder(database),
   ];
   return {
+    cancelled,
     ofLaterReference: (reference: string, after: number, before: number): Iterable<number> =>
       withDigest(after, before, referenceDigest(reference)),
     withMoneyChange: (after: number, before: number): Iterable<number> =>

@@ -1,24 +1,28 @@
-/**
- * Finds the orders that may have a refund without goods. The `negative` ones lead to all debts: only a reversal opens
- * one, and every release stores that as a negative refund.
- */
+/** Finds the orders that may have a refund without goods. Results list order numbers between `after` and `before`, newest first. */
 import type Database from "better-sqlite3";
 
 /** How many events of orders are examined for one candidate, at most. */
 const eventsPerStep = 256;
 
-/** The result lists order numbers between `after` and `before`, newest first. */
-export function refundFinder(
-  database: Database.Database,
-  which: "all" | "negative",
-): (after: number, before: number) => Iterable<number> {
+type FindOrders = (after: number, before: number) => Iterable<number>;
+
+/** Negative refunds lead to all debts: only a reversal opens one, and every release stores that as a negative refund. */
+export function negativeRefundFinder(database: Database.Database): FindOrders {
+  const select = database
+    .prepare<number[], number>(`SELECT DISTINCT number FROM refunds CROSS JOIN order_events USING (position)
+      WHERE refund_minor < 0 AND +number > +? AND +number < +? ORDER BY +number DESC`)
+    .pluck();
+  return (after, before) => select.all(after, before);
+}
+
+export function refundFinder(database: Database.Database): FindOrders {
   const range = "number > +? AND number < +? ORDER BY number DESC";
   const endOfStep = database
     .prepare(`SELECT number FROM order_events WHERE ${range} LIMIT 1 OFFSET ${eventsPerStep}`)
     .pluck();
   const withRefund = database
     .prepare(`SELECT DISTINCT number FROM order_events
-      CROSS JOIN refunds USING (position) WHERE ${which === "negative" ? "refund_minor < 0 AND" : ""} ${range}`)
+      CROSS JOIN refunds USING (position) WHERE ${range}`)
     .pluck();
   return function* (after, before) {
     for (let start = before; ; ) {

@@ -128,6 +128,7 @@ CREATE TABLE IF NOT EXISTS refunds (
   at INTEGER NOT NULL,
   refund_minor INTEGER NOT NULL
 ) STRICT;
+CREATE INDEX IF NOT EXISTS negative_refunds ON refunds (position) WHERE refund_minor < 0;
 CREATE TABLE IF NOT EXISTS payment_events (
   number INTEGER NOT NULL,
   position INTEGER NOT NULL,
