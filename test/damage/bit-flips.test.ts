@@ -73,7 +73,8 @@ function askEverything(queries: ReaderQueries): Readonly<Record<string, unknown>
   const numbers = orders.map(({ number }) => number).filter((number) => number < nextOrder);
   const changeFilters = [
     {},
-    ...items.map((item) => ({ item })),
+    ...items.flatMap((item) => [{ item }, { item, newestFirst: true as const }]),
+    ...orders.map(({ at }) => ({ since: at, until: at + 1 })),
     ...customers.map((customer) => ({ customer })),
     ...holdKeys.flatMap((key) => (key === undefined ? [] : { key })),
     ...numbers.map((order) => ({ order })),

@@ -20,6 +20,7 @@ const exemptions = {
   "only a start reads it, and verifies it": /^(market\.(cluster|replica)|state_seal\.rows_hash)$/,
   "differing marks discard the sums": /^(sales|cash|tax_sums)_mark\./,
   "older programs leave it out": /^(state_seal|journal_keys|\w+_checksums)\.deleted$/,
+  "a higher level of the oldest run only delays its merge": /^change_runs\.level$/,
   "nothing reads it": /^item_sales\.id$/,
 };
 

@@ -20,7 +20,7 @@ import { readOrderHistory } from "./order-history.ts";
 
 const listChangesRoute = route("GET /changes", {
   summary:
-    "Read the change feed, which lists every change of the market once, oldest first. Even the last page has a `Link` header, which leads to future changes.",
+    "Read the change feed, which lists every change of the market once, oldest first. Even the last page has a `Link` header, which leads to future changes. With `before`, it reads backward, and the last page has no link.",
   allow: allowOperators("read"),
   query: changeFilters,
   reply: reply(

@@ -34,7 +34,7 @@ export function hashesOfRow({ changes }: ChangeRow): readonly number[] {
   });
 }
 
-interface Stretch {
+export interface Stretch {
   readonly first: number;
   readonly last: number;
   readonly hour: number;

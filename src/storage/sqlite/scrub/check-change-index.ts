@@ -1,7 +1,7 @@
 /** Verifies that the index of changes finds each change up to its mark. Surplus entries are harmless. */
 import { schema } from "../../../app/schema.ts";
 import { mergeByPosition } from "../../../market/state/changes-page.ts";
-import { changeMarkSql, hashesOfRow, hourOf } from "../indexes/change-index.ts";
+import { changeMarkSql, hashesOfRow, hourOf, type Stretch } from "../indexes/change-index.ts";
 import { liveRunsReader, runSearcher } from "../indexes/sorted-runs.ts";
 import { changeSourcesReader } from "../tables/change-sources.ts";
 import { type Check, rowsPerTransaction } from "./check.ts";
@@ -9,21 +9,23 @@ import { type Check, rowsPerTransaction } from "./check.ts";
 export const checkChangeIndex: Check = (database, _, pace) => {
   const mark = database.prepare(`SELECT ${changeMarkSql}`).pluck().get() as number;
   const [live, search] = [liveRunsReader(database, "change"), runSearcher(database, "change")];
-  const stretchAt = database.prepare<[number], { last: number; hour: number }>(
-    "SELECT last, hour FROM change_hours WHERE first <= +? ORDER BY first DESC LIMIT 1",
+  const stretchAt = database.prepare<[number], Stretch>(
+    "SELECT * FROM change_hours WHERE first <= +? ORDER BY first DESC LIMIT 1",
   );
   const sources = changeSourcesReader(database);
-  let checked = 0;
+  let [checked, previousFirst] = [0, 0];
   const checkRange = database.transaction((): string | undefined => {
     const runs = live();
     let count = 0;
     for (const row of mergeByPosition(schema, sources.within([checked, mark]))) {
       const { position, at } = row;
-      const { last = 0, hour } = stretchAt.get(position) ?? {};
+      const { first = 0, last = 0, hour } = stretchAt.get(position) ?? {};
       const isFound = (hash: number) => [...search(runs, hash, position - 1, position + 1)].length > 0;
-      if (last < position || hour !== hourOf(at) || !hashesOfRow(row).every(isFound))
+      const hasStretch =
+        (first === position || first === previousFirst) && last >= position && hour === hourOf(at);
+      if (!hasStretch || !hashesOfRow(row).every(isFound))
         return `the index of changes lacks position ${position}`;
-      checked = position;
+      [checked, previousFirst] = [position, first];
       if (++count === rowsPerTransaction) return undefined;
     }
     checked = mark;

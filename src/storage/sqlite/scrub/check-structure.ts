@@ -71,6 +71,11 @@ const impossibleRows: readonly (readonly [problem: string, from: string])[] = [
   ["change_mark is ahead of the state", "change_mark WHERE position > (SELECT position FROM state)"],
   ["change_hours is ahead of change_mark", `change_hours WHERE max(first, last) > ${changeMarkSql}`],
   ["change_runs is ahead of change_mark", `change_runs WHERE live AND next - 1 > ${changeMarkSql}`],
+  // No seal covers these runs. A merge takes the runs of one level, which must therefore be neighbors.
+  [
+    "the levels of change_runs do not descend",
+    "change_runs AS a, change_runs AS b WHERE a.live AND b.live AND a.first >> 31 = b.first >> 31 AND a.first < b.first AND a.level < b.level",
+  ],
   ...runIndexes.flatMap((index) => [
     [
       `two runs in ${index}_runs overlap`,
