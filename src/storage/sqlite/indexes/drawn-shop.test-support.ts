@@ -1,6 +1,14 @@
 /** Draws a shop's history through the real rules: sales, refunds, erasures, restores and wrong clocks. */
 import { idempotencyKeyId, named } from "../../../app/fixture.test-support.ts";
-import { apply, type Command, emptyMarket, latestRules, schema } from "../../../app/schema.ts";
+import {
+  apply,
+  type Command,
+  decodeCommand,
+  emptyMarket,
+  encodeCommand,
+  latestRules,
+  schema,
+} from "../../../app/schema.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { position } from "../../../lib/units.ts";
 import type { RowChanges } from "../../../market/state/state.ts";
@@ -19,7 +27,9 @@ export function drawnShop(seed: number) {
   let [trueTime, clockError] = [1_767_225_600_000, 0];
 
   function send(body: object): RowChanges {
-    const command = { id: idempotencyKeyId(entries.length), ...body } as Command;
+    const command = decodeCommand(
+      encodeCommand({ id: idempotencyKeyId(entries.length), ...body } as Command),
+    );
     const { rows } = apply(market, { at: trueTime + clockError, commands: [command] }, stored);
     stored.remember(rows);
     entries.push(rows);

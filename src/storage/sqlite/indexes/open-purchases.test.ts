@@ -3,7 +3,7 @@ import { test } from "node:test";
 import Database from "better-sqlite3";
 import { testSeed } from "../../../../scripts/test-seed.ts";
 import { goods, idempotencyKeyId, named, order, Shop } from "../../../app/fixture.test-support.ts";
-import { type Command, latestRules } from "../../../app/schema.ts";
+import { type Command, decodeCommand, encodeCommand, latestRules } from "../../../app/schema.ts";
 import { needsStaff, purchaseForApi } from "../../../features/orders/shown-purchase.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { logIndex, orderNumber, term } from "../../../lib/units.ts";
@@ -116,7 +116,10 @@ test("a settled refund is read once, and again when an order that was erased mea
   const send = (...bodies: object[]): void =>
     write(
       bodies.map(
-        (body) => shop.run([{ ...body, id: idempotencyKeyId(shop.market.position) } as Command]).rows,
+        (body) =>
+          shop.run([
+            decodeCommand(encodeCommand({ ...body, id: idempotencyKeyId(shop.market.position) } as Command)),
+          ]).rows,
       ),
     );
   const buy = (reference: string) => ({
