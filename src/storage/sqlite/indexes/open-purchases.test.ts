@@ -130,7 +130,7 @@ test("a settled refund is read once, and again when an order that was erased mea
   send({
     kind: "found",
     rules: latestRules,
-    definition: { ...goods, items: [{ name: "Rope", priceMinor: 5, quantity: 999 }] },
+    definition: { ...goods, maxQuantity: 999, items: [{ name: "Rope", priceMinor: 5, quantity: 999 }] },
   });
   const refunded = (_: unknown, order: number) => [
     buy(`pay ${order}`),
