@@ -65,7 +65,7 @@ const catchUpPauseMs = 50;
  * A transaction with this many bytes of orders and holds shows that a sale is on. The index of changes then takes only
  * one step in each such pause, and catches up after the sale.
  */
-const sale = { bytes: 256 * 1024, pauseMs: 3_000 } as const;
+const sale = { bytes: 64 * 1024, pauseMs: 3_000 } as const;
 
 /** How long a truncation of the write-ahead log waits for readers, and when it is tried again. */
 const truncation = { waitMs: 50, retryMs: 1_000 } as const;
