@@ -406,7 +406,7 @@ export interface ChangeFilter extends Pick<Api["ChangesQuery"], "name" | "prices
   readonly after?: number | string;
   /**
    * Reads backward: the changes before this log position, newest first. Pass a page's `next` to get the older ones,
-   * until it is 0. It cannot be combined with `after` or `wait`.
+   * until it is `"0"`. It cannot be combined with `after` or `wait`.
    */
   readonly before?: number | string;
 }
