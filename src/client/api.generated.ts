@@ -3003,6 +3003,8 @@ export interface components {
             readonly raw?: boolean;
             /** @description Only changes after this log position. To read on, send the previous reply's `next`. */
             readonly after?: number;
+            /** @description Read backward: only changes before this log position, newest first. To read on, send the previous reply's `next`, until it is 0. You cannot combine this with `after` or `wait`. */
+            readonly before?: number;
             /** @description The page ends once it has this many changes, by default 100; it can have more, because the changes of one command stay on one page. */
             readonly limit?: number;
             /** @description Only changes of this item's own stock. A bundle's stock also changes with its components, so follow the names in the reply's `stockDependsOn` too. A change can affect other items as well, as an order of mugs and cups does. Its field `stock` then lists those items too. The reply is 404 if no item has this name now. */
