@@ -6,9 +6,9 @@ import { isDeepStrictEqual } from "node:util";
 import type { BazaarClient } from "../../src/client/client.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
 import type { Order, ReplyFacts } from "../../src/client/types.ts";
-import { present } from "../../src/lib/assert.ts";
 import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-failure.ts";
-import { integerBetween, seededRandom } from "../../src/lib/random.ts";
+import { pick, seededRandom } from "../../src/lib/random.ts";
+import { ClientGroup } from "../shopper/client-group.ts";
 import { Histogram, type LatencySummary } from "../shopper/histogram.ts";
 
 export const workloadClientCount = 5;
@@ -44,7 +44,7 @@ export interface WorkloadResult {
 export function drawWorkload(items: readonly string[], probability: number, rounds: number): Workload {
   const random = seededRandom(Math.round(probability * 100));
   const draw = (): Round => ({
-    item: present(items[integerBetween(random, 0, items.length - 1)], "an item"),
+    item: pick(random, items),
     orders: random() < probability,
   });
   return Array.from({ length: workloadClientCount }, () => Array.from({ length: rounds }, draw));
@@ -62,9 +62,8 @@ export async function runWorkload(
 ): Promise<WorkloadResult> {
   const times = { lookup: new Histogram(), order: new Histogram(), query: new Histogram() };
   const lastOrderPositions = new Map<string, number>();
-  const failures: unknown[] = [];
+  const group = new ClientGroup();
   let [hits, mismatches] = [0, 0];
-  const isStopped = (): boolean => signal.aborted || failures.length > 0;
   const timed = <Reply extends { readonly facts: ReplyFacts }>(kind: RequestKind, reply: Reply): Reply => {
     times[kind].record(reply.facts.endNs - reply.facts.startNs);
     return reply;
@@ -86,24 +85,27 @@ export async function runWorkload(
     lastOrderPositions.set(item, reply.facts.position ?? 0);
     return reply.order;
   };
+  const each = <Step>(steps: readonly Step[], run: (step: Step) => Promise<void>): Promise<void> =>
+    group.repeat(
+      async (i) => (signal.aborted ? group.stop() : run(steps[i] as Step)),
+      undefined,
+      steps.length,
+    );
   const runClient = async (rounds: readonly Round[]): Promise<void> => {
     const own: Order[] = [];
-    for (const { item, orders } of rounds) {
-      if (isStopped()) return;
+    await each(rounds, async ({ item, orders }) => {
       await lookUp(item);
       if (orders) own.push(await buy(item));
-    }
-    for (const { number, lines } of own) {
-      if (isStopped()) return;
+    });
+    await each(own, async ({ number, lines }) => {
       const reply = timed("query", await market.orderByNumber(number));
       if (reply.kind !== "found" || !isDeepStrictEqual(reply.order.lines, lines)) mismatches++;
-    }
+    });
   };
-  await Promise.all(
-    workload.map((rounds) => runClient(rounds).catch((error: unknown) => failures.push(error))),
-  );
+  for (const rounds of workload) group.start(runClient(rounds));
+  await Promise.all(group.running);
   signal.throwIfAborted();
-  const errors = failures.map((error) => {
+  const errors = group.errors.map((error) => {
     if (error instanceof ClientFailure && error.code !== "not-authorised") return error.message;
     throw error;
   });

@@ -5,6 +5,7 @@
 import type { BazaarClient } from "../../src/client/client.ts";
 import type { Order, Sale } from "../../src/client/types.ts";
 import type { Market } from "../harness/market.ts";
+import { ClientGroup } from "../shopper/client-group.ts";
 import { Buyer, type BuyerContext } from "./buyer.ts";
 import { type BuyerApi, refusalFailure } from "./buyer-api.ts";
 import { greedyTricks } from "./greedy-tricks.ts";
@@ -54,8 +55,7 @@ export class SaleRehearsal {
   readonly #context: SaleRehearsalContext;
   readonly #tally = new Tally();
   readonly #opensMs: number;
-  #runningTaskCount = 0;
-  #failure: { readonly error: unknown } | undefined;
+  readonly #group = new ClientGroup();
   #killedLeader: string | undefined;
   #isQueueOver = false;
 
@@ -72,13 +72,13 @@ export class SaleRehearsal {
     const leadMs = 1_000 * secondsBeforeOpening(roles.length);
     const stage: BuyerContext = {
       ...{ api, key, shop, tally, sale: sale.name, items, opensMs: this.#opensMs, leadMs },
-      ...{ holdSeconds, frontends, hasBuyerTokens, wantsMax, start: (task) => this.#startTask(task) },
+      ...{ holdSeconds, frontends, hasBuyerTokens, wantsMax, start: (task) => this.#group.start(task()) },
     };
     for (const role of roles) {
       const buyer = new Buyer(stage, role);
-      this.#startTask(() => buyer.visit(role.kind === "greedy" ? greedyTricks(buyer, stage) : undefined));
+      this.#group.start(buyer.visit(role.kind === "greedy" ? greedyTricks(buyer, stage) : undefined));
     }
-    if (options.killsLeader) this.#startTask(() => this.#killLeader());
+    if (options.killsLeader) this.#group.start(this.#killLeader());
     let stall = await this.#followFeedUntil(
       "every buyer has an answer",
       async () => tally.finishedBuyerCount === roles.length,
@@ -96,16 +96,6 @@ export class SaleRehearsal {
     return { tally, queueSeconds, seconds, lastOrderMs, cancelled, killed: this.#killedLeader, stall };
   }
 
-  #startTask(task: () => Promise<void>): void {
-    this.#runningTaskCount++;
-    task().then(
-      () => this.#runningTaskCount--,
-      (error: unknown) => {
-        this.#failure ??= { error };
-      },
-    );
-  }
-
   /**
    * Keeps reading the change feed until `isReached` is true. If the sale makes no progress for too long, returns a
    * description of the stall instead.
@@ -115,7 +105,7 @@ export class SaleRehearsal {
     const tally = this.#tally;
     let last = { progress: -1, atMs: 0 };
     for (let saidMs = Date.now(); ; await api.sleep(feedPollMs)) {
-      if (this.#failure !== undefined) throw this.#failure.error;
+      this.#group.throwIfFailed();
       await shop.readFeed();
       if (await isReached()) return undefined;
       const nowMs = Date.now();
@@ -172,7 +162,7 @@ export class SaleRehearsal {
 
   async #haveHoldsAndOffersEnded(): Promise<boolean> {
     const { client, shop, items } = this.#context;
-    if (this.#runningTaskCount > 0) return false;
+    if (this.#group.running.size > 0) return false;
     const awaited = new Set(Array.from(shop.awaitedOffers.values(), ({ item }) => item));
     const stock = await fetchItemsWithComponents(client, items);
     return stock.every(({ name, quantity, held }) => held === 0 && (quantity === 0 || !awaited.has(name)));

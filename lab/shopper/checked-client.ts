@@ -10,7 +10,7 @@ import type { OrderRequest, Reply, ReportedItem, ReportedOrder, ShopService } fr
 import type { HistoryRecorder, RecordedOperation } from "./recorder.ts";
 import { failureText, formatElapsed, formatExchange, replaceControlCharacters } from "./reply-text.ts";
 import type { SilenceWatch } from "./silence-watch.ts";
-import type { Mismatch, ShopTally } from "./tally.ts";
+import type { Mismatch, RequestKind, ShopTally } from "./tally.ts";
 import {
   type AcknowledgedOrder,
   expectedConfirmation,
@@ -38,6 +38,8 @@ export interface ShopRunContext {
 /** The recorded fields of an operation, without client, times and status. */
 type OperationFields = Omit<RecordedOperation, "client" | "start" | "end" | "status" | "position">;
 
+const requestNames = { lookup: "look-ups", search: "searches", order: "orders", query: "order queries" };
+
 export class CheckedClient {
   readonly #context: ShopRunContext;
   readonly #clientNumber: number;
@@ -51,26 +53,20 @@ export class CheckedClient {
 
   /** Read an item. Returns `undefined` if there was no usable answer. */
   async lookUp(name: string): Promise<ReportedItem | undefined> {
-    const { service, tally, clock, seen } = this.#context;
+    const { service, seen } = this.#context;
     const floor = seen.get(name) ?? 0;
-    const start = clock();
-    const answer = await this.#tryRequest(
-      "look-ups",
-      name,
-      `look up ${name}`,
-      () => service.item(name),
-      () => this.#recordUnanswered({ op: "read", item: name }, start),
+    const answer = await this.#ask("lookup", `look up ${name}`, { op: "read", item: name }, () =>
+      service.item(name),
     );
     if (answer === undefined) return undefined;
-    const { facts } = answer;
-    tally.latencies.lookup.record(facts.endNs - facts.startNs);
+    const { facts, record } = answer;
     if (answer.kind === "missing") {
-      await this.#record({ op: "read", item: name }, facts, start);
+      await record();
       this.#reportMismatch("wrong-answer", `the listed item ${name} is not found`, name, answer.quoted);
       return undefined;
     }
     const { item } = answer;
-    await this.#record({ op: "read", item: name, value: itemValues(item) }, facts, start);
+    await record({ value: itemValues(item) });
     this.checkStock(name, item.quantity);
     this.#checkNotStale(name, floor, facts.position);
     this.#recordSeenPosition(name, facts);
@@ -82,23 +78,15 @@ export class CheckedClient {
    * state than an earlier answer did.
    */
   async search(item: ReportedItem): Promise<void> {
-    const { service, tally, clock, seen } = this.#context;
+    const { service, seen } = this.#context;
     const { search } = service;
     if (search === undefined) return;
     const floors = new Map(seen);
-    const start = clock();
-    const answer = await this.#tryRequest(
-      "searches",
-      undefined,
-      `search for ${item.topic ?? item.name}`,
-      () => search(item),
-      () => this.#recordUnanswered({ op: "list" }, start),
-    );
+    const description = `search for ${item.topic ?? item.name}`;
+    const answer = await this.#ask("search", description, { op: "list" }, () => search(item));
     if (answer === undefined) return;
-    const { facts, items, complete } = answer;
-    tally.latencies.search.record(facts.endNs - facts.startNs);
-    const rows = items.map((row) => ({ item: row.name, ...itemValues(row) }));
-    await this.#record({ op: "list", rows }, facts, start);
+    const { facts, items, complete, record } = answer;
+    await record({ rows: items.map((row) => ({ item: row.name, ...itemValues(row) })) });
     if (complete && !items.some(({ name }) => name === item.name)) {
       this.#reportMismatch("wrong-answer", `a search does not find ${item.name}`, item.name, undefined);
     }
@@ -116,46 +104,38 @@ export class CheckedClient {
    * be queried later.
    */
   async order(request: OrderRequest): Promise<AcknowledgedOrder | undefined> {
-    const { service, items, tally, clock, newKey, options } = this.#context;
+    const { service, items, tally, newKey, options } = this.#context;
     const { name, quantity, type: side } = request;
     const key = newKey();
     const asked = { op: "order", item: name, side, quantity, ...(service.keyed && { key }) } as const;
-    const start = clock();
-    tally.ordersInFlight++;
-    const answer = await this.#tryRequest(
-      "orders",
-      name,
-      `${side} ${quantity} ${name}`,
-      () => service.order(request, key),
-      (failure) => {
-        options.onOrder?.({ name, side, quantity, outcome: failure.definite ? "refused" : "unknown" });
-        return this.#handleFailedOrder(asked, failure, start);
-      },
-    ).finally(() => tally.ordersInFlight--);
+    tally.counts.ordersInFlight++;
+    const answer = await this.#ask("order", `${side} ${quantity} ${name}`, asked, () =>
+      service.order(request, key),
+    );
+    tally.counts.ordersInFlight--;
     if (answer === undefined) return undefined;
-    const { facts } = answer;
-    tally.latencies.order.record(facts.endNs - facts.startNs);
+    const { facts, record } = answer;
     if (answer.kind === "refused") {
       const { reason, available } = answer;
       if (available !== undefined) this.checkStock(name, available);
       this.#recordRefusal(reason, side);
       options.onOrder?.({ name, side, quantity, outcome: "refused" });
-      tally.firstRefusal ??= answer.quoted;
+      tally.counts.firstRefusal ??= answer.quoted;
       const value = available === undefined ? {} : { value: { quantity: available } };
-      await this.#record({ ...asked, reason, ...value }, facts, start);
+      await record({ reason, ...value });
       return undefined;
     }
     const { order } = answer;
     const { number, priceMinor } = order;
     tally.recordPlacedOrder(facts.endNs);
     options.onOrder?.({ name, side, quantity, outcome: "confirmed", number });
-    if (facts.replayed) tally.replayedCount++;
+    if (facts.replayed) tally.counts.ordersReplayed++;
     const expected = expectedConfirmation(request, items.get(name), order);
-    if (Object.keys(expected).some((fact) => fact in order)) tally.confirmationsCompared++;
+    if (Object.keys(expected).some((fact) => fact in order)) tally.counts.confirmationsCompared++;
     for (const { fact, expected: wished, got } of findDifferingFields(expected, order)) {
       this.#reportMismatch("wrong-answer", `order ${number ?? ""}: ${fact}`, wished, got, number);
     }
-    await this.#record({ ...asked, number, value: { priceMinor } }, facts, start);
+    await record({ number, value: { priceMinor } });
     this.#recordSeenPosition(name, facts);
     if (number === undefined) return undefined;
     if (!tally.recordOrderNumber(number))
@@ -171,35 +151,25 @@ export class CheckedClient {
 
   /** Query one of this client's orders and compare it with its confirmation. Returns false if there was no answer. */
   async verifyOrder(own: AcknowledgedOrder): Promise<boolean> {
-    const { service, tally, clock } = this.#context;
+    const { service, tally } = this.#context;
     const { query } = service;
     if (query === undefined) return true;
     const { number } = own;
-    const start = clock();
-    const answer = await this.#tryRequest(
-      "order queries",
-      undefined,
-      `query order ${number}`,
-      () => query(number),
-      () => this.#recordUnanswered({ op: "query", number }, start),
+    const answer = await this.#ask("query", `query order ${number}`, { op: "query", number }, () =>
+      query(number),
     );
     if (answer === undefined) return false;
-    const { facts } = answer;
-    tally.latencies.query.record(facts.endNs - facts.startNs);
-    tally.verified++;
+    const { facts, record } = answer;
+    tally.counts.ordersVerified++;
     if (answer.kind === "missing") {
       this.#reportMismatch("own-order", `order ${number} is lost`, own, answer.quoted, number);
-      await this.#record({ op: "query", number }, facts, start);
+      await record();
       return true;
     }
     const { order } = answer;
     const { name, side = own.side, quantity = own.quantity, priceMinor, status } = order;
     const cancelled = status === undefined ? undefined : status === "cancelled";
-    await this.#record(
-      { op: "query", number, item: name, side, quantity, cancelled, value: { priceMinor } },
-      facts,
-      start,
-    );
+    await record({ item: name, side, quantity, cancelled, value: { priceMinor } });
     const told = cancelled === true ? withoutStatus(order) : { ...order, ...positionField(facts) };
     this.#compareOrder(number, own, told);
     return true;
@@ -210,11 +180,8 @@ export class CheckedClient {
     const { service, tally } = this.#context;
     const { query } = service;
     if (query === undefined) return;
-    const answer = await this.#tryRequest("order queries", undefined, `query order ${number}`, () =>
-      query(number),
-    );
+    const answer = await this.#ask("query", `query order ${number}`, undefined, () => query(number));
     if (answer === undefined) return;
-    tally.latencies.query.record(answer.facts.endNs - answer.facts.startNs);
     tally.givenOrder[answer.kind]++;
     const first = this.#givenOrder;
     if (answer.kind === "found") {
@@ -258,53 +225,53 @@ export class CheckedClient {
   }
 
   /**
-   * Runs `call`, and returns `undefined` if it throws a `ClientFailure`. The failure is counted as an error unless the
-   * callback `failed` returns false.
+   * Runs and times `call`. The answer's `record` appends `asked` to the history, with the given fields. After a
+   * `ClientFailure`, this resolves to `undefined`, and records `asked` as unanswered, so that `verify` can count it.
    */
-  async #tryRequest<T extends Reply>(
-    kind: string,
-    item: string | undefined,
+  async #ask<T extends Reply>(
+    kind: RequestKind,
     description: string,
+    asked: OperationFields | undefined,
     call: () => Promise<T>,
-    failed: (failure: ClientFailure) => Promise<boolean> = () => Promise.resolve(true),
-  ): Promise<T | undefined> {
-    const { watch, tally, clock } = this.#context;
-    const startNs = clock();
+  ) {
+    const { watch, tally, clock, recorder } = this.#context;
+    const start = clock();
+    const add = (told: Pick<RecordedOperation, "end" | "status">) =>
+      asked && recorder?.add({ client: this.#clientNumber, ...asked, start, ...told });
     try {
-      const answer = await (watch?.track(kind, item, call) ?? call());
+      const answer = await (watch?.track(requestNames[kind], asked?.item, call) ?? call());
+      const { startNs, endNs: end, status, position } = answer.facts;
       this.#trace(() => formatAnswer(description, answer));
-      return answer;
+      tally.latencies[kind].record(end - startNs);
+      return {
+        ...answer,
+        record: (told?: Partial<OperationFields>) => add({ ...told, ...{ end, status, position } }),
+      };
     } catch (error) {
       if (!(error instanceof ClientFailure)) throw error;
-      this.#trace(
-        () =>
-          `${description} failed: ${this.#describe(error)} (${formatElapsed({ startNs, endNs: clock() })})`,
-      );
-      if (await failed(error)) tally.recordError(`client ${this.#clientNumber}: ${this.#describe(error)}`);
+      const [why, end] = [this.#describe(error), clock()];
+      this.#trace(() => `${description} failed: ${why} (${formatElapsed({ startNs: start, endNs: end })})`);
+      const isOrder = asked?.op === "order";
+      if (!isOrder || this.#noteFailedOrder(asked, error))
+        tally.recordError(`client ${this.#clientNumber}: ${why}`);
+      if (!isOrder || !error.definite) await add({ end, status: null });
       return undefined;
     }
   }
 
-  /**
-   * Records a failed order as having an unknown outcome, unless it certainly had no effect. Returns whether the failure
-   * counts as an error.
-   */
-  async #handleFailedOrder(asked: OperationFields, failure: ClientFailure, start: number): Promise<boolean> {
-    const { tally, service } = this.#context;
+  /** Counts an order's outcome as unknown, unless it certainly had no effect. Returns whether the failure is an error. */
+  #noteFailedOrder(
+    { item: name = "", side = "buy", quantity = 0 }: OperationFields,
+    failure: ClientFailure,
+  ): boolean {
+    const { tally, service, options } = this.#context;
+    options.onOrder?.({ name, side, quantity, outcome: failure.definite ? "refused" : "unknown" });
     if (failure.definite) return true;
-    tally.unknownOutcomeCount++;
-    tally.firstUnknown ??= this.#describe(failure);
-    await this.#recordUnanswered(asked, start);
+    tally.counts.ordersUnknown++;
+    tally.counts.firstUnknown ??= this.#describe(failure);
     // An unknown outcome is not counted as an error if the service has no idempotency keys, because the client then
     // cannot retry the order safely.
     return service.keyed || failure.code !== "outcome-unknown";
-  }
-
-  /** Records a request without a usable answer, so that `verify` can count it. Returns true: it is an error. */
-  async #recordUnanswered(asked: OperationFields, start: number): Promise<true> {
-    const { recorder, clock } = this.#context;
-    await recorder?.add({ client: this.#clientNumber, ...asked, start, end: clock(), status: null });
-    return true;
   }
 
   #describe(failure: ClientFailure): string {
@@ -313,7 +280,7 @@ export class CheckedClient {
 
   #checkNotStale(name: string, floor: number, position: number | undefined): void {
     if (position === undefined || floor === 0) return;
-    this.#context.tally.positionsCompared++;
+    this.#context.tally.counts.positionsCompared++;
     if (position >= floor) return;
     this.#reportMismatch(
       "backward-read",
@@ -345,18 +312,6 @@ export class CheckedClient {
       got,
       ...order,
     });
-  }
-
-  /**
-   * Appends an operation to the recorded history. `start` is the time just before the call; the end time comes from the
-   * reply.
-   */
-  async #record(
-    what: OperationFields,
-    { endNs: end, status, position }: ReplyFacts,
-    start: number,
-  ): Promise<void> {
-    await this.#context.recorder?.add({ client: this.#clientNumber, ...what, start, end, status, position });
   }
 }
 

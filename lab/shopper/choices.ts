@@ -2,7 +2,8 @@
 
 import type { Side } from "../../src/client/types.ts";
 import { assert, present } from "../../src/lib/assert.ts";
-import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
+import { firstIndexWhere } from "../../src/lib/binary-search.ts";
+import { integerBetween, pick, type Random, seededRandom } from "../../src/lib/random.ts";
 import type { ShopOptions } from "./options.ts";
 
 export interface RandomChoices {
@@ -34,9 +35,8 @@ export function createRandomChoices(
   // Put the client's number into the upper 32 bits of the seed, so that each client gets its own random sequence.
   const random = seededRandom((options.seed % 2 ** 32) + (client % 2 ** 21) * 2 ** 32);
   const { low, high } = options.quantity;
-  const pick = createItemPicker(options.items, names, random);
   return {
-    item: pick,
+    item: createItemPicker(options.items, names, random),
     quantity: () => Math.min(quantityMax, integerBetween(random, low, high)),
     side: () => {
       if (options.sides !== "mix") return options.sides;
@@ -56,7 +56,7 @@ function createItemPicker(
   random: Random,
 ): () => string {
   assert(names.length > 0, "a shop needs at least one item");
-  if (items !== "zipf") return () => present(names[integerBetween(random, 0, names.length - 1)], "item");
+  if (items !== "zipf") return () => pick(random, names);
   const upTo: number[] = [];
   let total = 0;
   for (let rank = 1; rank <= names.length; rank++) {
@@ -65,13 +65,7 @@ function createItemPicker(
   }
   return () => {
     const target = random() * total;
-    let low = 0;
-    let high = names.length - 1;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((upTo[middle] as number) < target) low = middle + 1;
-      else high = middle;
-    }
-    return present(names[low], "item");
+    const index = firstIndexWhere(0, names.length - 1, (i) => (upTo[i] as number) >= target);
+    return present(names[index], "item");
   };
 }

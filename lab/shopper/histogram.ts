@@ -1,10 +1,5 @@
-/**
- * A latency histogram with constant memory: buckets of constant relative width, as in HDR histograms (Gil Tene). With
- * 64 buckets per power of two, a percentile is at most 1.6 % too high. Mean and maximum are exact.
- */
-
-const bucketsPerDoubling = 64;
-const doublingCount = 32;
+/** A latency histogram with constant memory. A percentile is at most 1 % too high. Mean and maximum are exact. */
+import { createHistogram } from "node:perf_hooks";
 
 export interface LatencySummary {
   readonly count: number;
@@ -15,63 +10,33 @@ export interface LatencySummary {
 }
 
 export class Histogram {
-  readonly #counts = new Uint32Array(bucketsPerDoubling * (doublingCount + 1));
-  #count = 0;
-  #sumNs = 0;
+  count = 0;
+  sumNs = 0;
   #maxNs = 0;
+  readonly #microseconds = createHistogram({ figures: 2 });
 
-  get count(): number {
-    return this.#count;
-  }
-
-  get sumNs(): number {
-    return this.#sumNs;
-  }
-
-  /** Records one latency, given in nanoseconds. The first 64 buckets are each one microsecond wide. */
   record(ns: number): void {
-    const bucket = bucketIndex(Math.floor(ns / 1_000));
-    this.#counts[bucket] = (this.#counts[bucket] as number) + 1;
-    this.#count++;
-    this.#sumNs += ns;
-    if (ns > this.#maxNs) this.#maxNs = ns;
+    this.#microseconds.record(Math.max(1, Math.ceil(ns / 1_000)));
+    this.count++;
+    this.sumNs += ns;
+    this.#maxNs = Math.max(this.#maxNs, ns);
   }
 
-  /**
-   * Returns a percentile (`share` from 0 to 1) in milliseconds: the upper bound of its bucket, capped at the largest
-   * recorded latency.
-   */
+  /** Returns the nearest-rank percentile for a `share` above 0 and up to 1. */
   percentileMs(share: number): number {
-    const rank = Math.ceil(this.#count * share);
-    let passed = 0;
-    for (let bucket = 0; bucket < this.#counts.length; bucket++) {
-      passed += this.#counts[bucket] as number;
-      if (passed >= rank && passed > 0)
-        return Math.min(bucketUpperBoundUs(bucket) / 1_000, this.#maxNs / 1e6);
-    }
-    return 0;
+    if (this.count === 0) return 0;
+    // Node would round the rank to the nearest integer, and so could miss the slowest request.
+    const percent = (100 * Math.ceil(this.count * share)) / this.count;
+    return Math.min(this.#microseconds.percentile(percent) / 1_000, this.#maxNs / 1e6);
   }
 
   summary(): LatencySummary {
     return {
-      count: this.#count,
-      meanMs: this.#count === 0 ? 0 : this.#sumNs / this.#count / 1e6,
+      count: this.count,
+      meanMs: this.count === 0 ? 0 : this.sumNs / this.count / 1e6,
       p50Ms: this.percentileMs(0.5),
       p99Ms: this.percentileMs(0.99),
       maxMs: this.#maxNs / 1e6,
     };
   }
-}
-
-function bucketIndex(us: number): number {
-  if (us < bucketsPerDoubling) return Math.max(0, us);
-  const doubling = Math.min(doublingCount, Math.floor(Math.log2(us)) - 5);
-  const within = Math.floor(us / 2 ** (doubling - 1)) - bucketsPerDoubling;
-  return doubling * bucketsPerDoubling + Math.min(bucketsPerDoubling - 1, Math.max(0, within));
-}
-
-function bucketUpperBoundUs(bucket: number): number {
-  if (bucket < bucketsPerDoubling) return bucket + 1;
-  const doubling = Math.floor(bucket / bucketsPerDoubling);
-  return (bucketsPerDoubling + (bucket % bucketsPerDoubling) + 1) * 2 ** (doubling - 1);
 }

@@ -3,16 +3,15 @@
  * it as a library: they start a run, inject faults, and read the report.
  */
 import { randomBytes } from "node:crypto";
-import { setMaxListeners } from "node:events";
 import { monotonicNs } from "../../src/client/clock.ts";
 import { CheckedClient, type ShopRunContext } from "./checked-client.ts";
 import { createRandomChoices } from "./choices.ts";
+import { ClientGroup } from "./client-group.ts";
 import { defaultIterations, defaultShopOptions, findShopOptionErrors, type ShopOptions } from "./options.ts";
 import { Pacer } from "./pacer.ts";
 import { restockPeriodically } from "./periodic-restock.ts";
-import type { ShopService } from "./port/service.ts";
 import { type ShopSnapshot, takeShopSnapshot } from "./progress.ts";
-import { HistoryRecorder } from "./recorder.ts";
+import { type HistoryRecorder, openHistoryRecorder } from "./recorder.ts";
 import { buildShopReport, type ShopReport } from "./report.ts";
 import { openService, prepareShopRun, type ShopSetup } from "./setup.ts";
 import { Shopper } from "./shopper.ts";
@@ -40,16 +39,14 @@ export function startShop(given: Partial<ShopOptions>): RunningShop {
   const faults = findShopOptionErrors(options);
   if (faults.length > 0) throw new RangeError(faults.join("; "));
   const tally = new ShopTally();
-  const stopping = new AbortController();
-  // Lift the limit on listeners, because every client that waits for its turn listens to this signal.
-  setMaxListeners(0, stopping.signal);
+  const group = new ClientGroup();
   const watch = options.patience && new SilenceWatch(options.patience);
   return {
-    done: runShop(options, tally, stopping, watch),
+    done: runShop(options, tally, group, watch),
     snapshot: () => takeShopSnapshot(tally, monotonicNs()),
     stop: () => {
       if (watch !== undefined) watch.isInterrupted = true;
-      stopping.abort();
+      group.stop();
     },
   };
 }
@@ -57,7 +54,7 @@ export function startShop(given: Partial<ShopOptions>): RunningShop {
 async function runShop(
   options: ShopOptions,
   tally: ShopTally,
-  stopping: AbortController,
+  group: ClientGroup,
   watch: SilenceWatch | undefined,
 ): Promise<ShopReport> {
   const setup = await prepareShopRun(options);
@@ -68,114 +65,72 @@ async function runShop(
     const { retries503, retries504, retries429 } = service.counters;
     const before = busyReplies;
     if (options.dialect === undefined) busyReplies = retries503 + retries504 + retries429;
-    tally.gaveUp ??= watch?.tick(watchIntervalMs, busyReplies > before);
-    if (tally.gaveUp === undefined) return;
-    stopping.abort();
+    tally.counts.gaveUp ??= watch?.tick(watchIntervalMs, busyReplies > before);
+    if (tally.counts.gaveUp === undefined) return;
+    group.stop();
     service.close();
   };
   const timer = watch && setInterval(checkSilence, watchIntervalMs);
   let recorder: HistoryRecorder | undefined;
   try {
-    if (options.record !== undefined) recorder = await HistoryRecorder.create(options.record, setup.header);
-    const report = await runClients(options, tally, stopping, service, recorder, setup, watch);
+    if (options.record !== undefined) recorder = await openHistoryRecorder(options.record, setup.header);
+    const report = await runClients({ options, tally, service, recorder, watch }, setup, group);
     await recorder?.close();
-    recorder = undefined;
     return report;
   } finally {
     clearInterval(timer);
     service.close();
-    await recorder?.close().catch(() => {
-      // This error is ignored: it can only follow another failure, which is the one to report.
-    });
+    // This close can only fail after another failure, which is the one to report.
+    await recorder?.close().catch(() => undefined);
   }
 }
 
 async function runClients(
-  options: ShopOptions,
-  tally: ShopTally,
-  stopping: AbortController,
-  service: ShopService,
-  recorder: HistoryRecorder | undefined,
+  run: Pick<ShopRunContext, "options" | "tally" | "service" | "recorder" | "watch">,
   { items }: ShopSetup,
-  watch: SilenceWatch | undefined,
+  group: ClientGroup,
 ): Promise<ShopReport> {
+  const { options, tally, service } = run;
   const clock = monotonicNs;
-  const newKey = (): string => randomBytes(16).toString("hex");
-  const [side, ...otherSides] = service.sides;
   const shop: ShopRunContext = {
-    options,
-    service,
+    ...run,
     items: new Map(items.map((item) => [item.name, item])),
-    tally,
     clock,
-    recorder,
-    watch,
-    newKey,
+    newKey: () => randomBytes(16).toString("hex"),
     seen: new Map(),
-    oneSide: otherSides.length === 0 ? side : undefined,
+    oneSide: service.sides.length === 1 ? service.sides[0] : undefined,
   };
   const firstClient = new CheckedClient(shop, 0);
   for (const { name, quantity } of items) firstClient.checkStock(name, quantity);
   const names = items.map(({ name }) => name);
-  const choices = (number: number) =>
-    createRandomChoices(options, number, names, {
-      oneSide: () => shop.oneSide,
-      quantityMax: service.quantityMax,
-    });
+  const limits = { oneSide: () => shop.oneSide, quantityMax: service.quantityMax };
   const shoppers = Array.from(
     { length: options.clients },
-    (_, number) => new Shopper(shop, number, choices(number)),
+    (_, number) => new Shopper(shop, number, createRandomChoices(options, number, names, limits)),
   );
   const start = clock();
   tally.markOrderGap(start);
   const timer =
-    options.seconds === undefined ? undefined : setTimeout(() => stopping.abort(), options.seconds * 1_000);
+    options.seconds === undefined ? undefined : setTimeout(() => group.stop(), options.seconds * 1_000);
   const pacer = options.rate === undefined ? undefined : new Pacer(options.rate, clock);
-  const restocking = restockPeriodically(options, names, tally, stopping.signal);
+  const rounds = options.iterations ?? (options.seconds === undefined ? defaultIterations : Infinity);
+  const restocking = restockPeriodically(options, names, tally, group.signal);
+  for (const shopper of shoppers)
+    group.start(shopper.prepare().then(() => group.repeat(() => shopper.runIteration(), pacer, rounds)));
   let seconds: number;
   try {
-    await settleAllOrThrow(shoppers.map((shopper) => runIterations(shopper, options, pacer, stopping)));
+    await group.finish();
     seconds = (clock() - start) / 1e9;
   } finally {
     clearTimeout(timer);
-    stopping.abort();
+    group.stop();
     await restocking;
   }
   // In query mode, the clients stop ordering on purpose.
-  if (options.mode !== "query" || tally.gaveUp !== undefined) tally.markOrderGap(clock());
+  if (options.mode !== "query" || tally.counts.gaveUp !== undefined) tally.markOrderGap(clock());
   tally.isShopping = false;
-  if (options.verify === "all" && tally.gaveUp === undefined)
-    await settleAllOrThrow(shoppers.map((shopper) => shopper.verifyAll()));
+  if (options.verify === "all" && tally.counts.gaveUp === undefined)
+    for (const shopper of shoppers) group.start(shopper.verifyAll());
+  await group.finish();
   return buildShopReport(tally, service, options, seconds);
-}
-
-/** Waits for all promises, even after one has failed, and then rethrows the failure. */
-async function settleAllOrThrow(promises: readonly Promise<void>[]): Promise<void> {
-  const ended = await Promise.allSettled(promises);
-  const failed = ended.find((end) => end.status === "rejected");
-  if (failed !== undefined) throw failed.reason;
-}
-
-async function runIterations(
-  shopper: Shopper,
-  options: ShopOptions,
-  pacer: Pacer | undefined,
-  stopping: AbortController,
-): Promise<void> {
-  const { signal } = stopping;
-  const most =
-    options.iterations ?? (options.seconds === undefined ? defaultIterations : Number.POSITIVE_INFINITY);
-  try {
-    await shopper.prepare();
-    for (let round = 0; round < most && !signal.aborted; round++) {
-      if (pacer !== undefined) await pacer.waitForSlot(signal);
-      await shopper.runIteration();
-    }
-  } catch (error) {
-    // Ignore the abort error with which `Pacer.waitForSlot` rejects when the run is stopped. Any other error ends the
-    // whole run.
-    if (signal.aborted && error instanceof Error && error.name === "AbortError") return;
-    stopping.abort();
-    throw error;
-  }
 }

@@ -24,11 +24,11 @@ export class Pacer {
     return at;
   }
 
-  /** Waits until the caller's time slot has come. Rejects if `signal` is aborted. */
+  /** Waits until the caller's time slot has come, or `signal` is aborted. */
   async waitForSlot(signal: AbortSignal): Promise<void> {
     const now = this.#clock();
     const waitMs = (this.reserve(now) - now) / 1e6;
-    if (waitMs > 0.5) await sleep(waitMs, undefined, { signal });
+    if (waitMs > 0.5) await sleep(waitMs, undefined, { signal }).catch(() => undefined);
   }
 }
 

@@ -2,8 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ClientFailure } from "../../src/client/failure.ts";
 import { Sender } from "../../src/client/sender.ts";
-import { present } from "../../src/lib/assert.ts";
-import { integerBetween, seededRandom } from "../../src/lib/random.ts";
+import { pick, seededRandom } from "../../src/lib/random.ts";
 import { toHttpAttempt } from "./dialect-service.ts";
 import type { ShopOptions } from "./options.ts";
 import { describeRequestAndReply, failureText, formatElapsed, formatExchange } from "./reply-text.ts";
@@ -29,7 +28,7 @@ export async function restockPeriodically(
   // `order: 1` tells a catalog to forward the update to its twin.
   const body = { delta: copiesPerRestock, order: 1 };
   while (await sleep(periodicRestock.seconds * 1_000, true, { signal }).catch(() => false)) {
-    const book = present(books[integerBetween(random, 0, books.length - 1)], "a book");
+    const book = pick(random, books);
     const request = toHttpAttempt(
       { method: "POST", path: `/update?item=${encodeURIComponent(book)}`, body },
       target,

@@ -1,6 +1,6 @@
 /** Shows the progress of `bazaar shop` in one line of the terminal. */
-import type { RequestKind, ShopTally } from "./tally.ts";
-import { requestKinds } from "./tally.ts";
+import { formatInteger } from "./report-text.ts";
+import { byRequestKind, type RequestKind, requestKinds, type ShopTally } from "./tally.ts";
 
 /** The counters of a `shop` run at one moment. */
 export interface ShopSnapshot {
@@ -13,18 +13,11 @@ export interface ShopSnapshot {
 }
 
 export function takeShopSnapshot(tally: ShopTally, atNs: number): ShopSnapshot {
-  const { isShopping: shopping, rounds, placed, verified, latencies } = tally;
-  const answersOf = (kind: RequestKind) => ({ count: latencies[kind].count, sumNs: latencies[kind].sumNs });
-  const answers = {
-    lookup: answersOf("lookup"),
-    search: answersOf("search"),
-    order: answersOf("order"),
-    query: answersOf("query"),
-  };
+  const { isShopping: shopping, latencies } = tally;
+  const { rounds, ordersPlaced: placed, ordersVerified: verified } = tally.counts;
+  const answers = byRequestKind((kind) => ({ count: latencies[kind].count, sumNs: latencies[kind].sumNs }));
   return { atNs, shopping, rounds, placed, verified, answers };
 }
-
-const formatInteger = (value: number): string => Math.round(value).toLocaleString("en-US");
 
 /** Formats the progress line: the orders so far, and the rate and mean latencies between the two snapshots. */
 export function progressLine(before: ShopSnapshot, now: ShopSnapshot): string {

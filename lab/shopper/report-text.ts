@@ -4,7 +4,7 @@ import { copiesPerRestock } from "./periodic-restock.ts";
 import { replaceControlCharacters } from "./reply-text.ts";
 import { noOrderSucceeded, type ShopReport } from "./report.ts";
 
-export const formatInteger = (value: number): string => value.toLocaleString("en-US");
+export const formatInteger = (value: number): string => Math.round(value).toLocaleString("en-US");
 const formatMs = (value: number): string => value.toFixed(value < 10 ? 3 : 1);
 
 /** Formats a count with its noun, such as `3 orders`. */
@@ -127,7 +127,7 @@ export function formatShopReport(report: ShopReport): string {
   const { clients, mode, seed, rounds, seconds, roundsPerSecond, dialect, restocks, givenOrder } = report;
   const words = dialect === undefined ? "" : `, dialect ${dialect}`;
   const lines = [
-    `${formatCount(clients, "client")}, mode ${mode}, seed ${seed}${words}: ${formatCount(rounds, "round")} in ${seconds.toFixed(seconds < 1 ? 3 : 1)} s (${formatInteger(Math.round(roundsPerSecond))} a second)`,
+    `${formatCount(clients, "client")}, mode ${mode}, seed ${seed}${words}: ${formatCount(rounds, "round")} in ${seconds.toFixed(seconds < 1 ? 3 : 1)} s (${formatInteger(roundsPerSecond)} a second)`,
     "",
     ...latencyTable(report),
     "",

@@ -67,5 +67,5 @@ test("a shopper keeps a bounded number of orders in memory, and verifies each or
   assert.deepEqual(queried, oldest, "all but the newest ten");
   await shopper.verifyAll();
   assert.deepEqual(queried, [...oldest, 90, 91, 92, 93, 94, 95, 96, 97, 98, 99]);
-  assert.equal(shop.tally.mismatchesTotal, 0);
+  assert.equal(shop.tally.counts.mismatchesTotal, 0);
 });

@@ -5,7 +5,8 @@
 
 import { CheckedClient, type ShopRunContext } from "./checked-client.ts";
 import type { RandomChoices } from "./choices.ts";
-import { OwnOrders } from "./own-orders.ts";
+import type { ShopMode, ShopOptions } from "./options.ts";
+import type { AcknowledgedOrder } from "./verify.ts";
 
 /**
  * The maximum number of unverified orders of all clients together, about 50 MB. Above this limit each new order causes
@@ -21,7 +22,10 @@ export class Shopper {
   readonly #context: ShopRunContext;
   readonly #choices: RandomChoices;
   readonly #client: CheckedClient;
-  readonly #unverifiedOrders: OwnOrders;
+  /** A ring buffer, in which a new order replaces the oldest. */
+  readonly #unverifiedOrders: AcknowledgedOrder[] = [];
+  readonly #capacity: number;
+  #keptCount = 0;
 
   constructor(
     shop: ShopRunContext,
@@ -32,7 +36,7 @@ export class Shopper {
     this.#context = shop;
     this.#choices = choices;
     this.#client = new CheckedClient(shop, number);
-    this.#unverifiedOrders = new OwnOrders(Math.ceil(remembered / shop.options.clients));
+    this.#capacity = Math.ceil(remembered / shop.options.clients);
   }
 
   /** In query mode, places the initial orders. Called once, before the first iteration. */
@@ -43,45 +47,34 @@ export class Shopper {
   }
 
   async runIteration(): Promise<void> {
-    const { options, tally } = this.#context;
-    const name = this.#choices.item();
-    switch (options.mode) {
-      case "session": {
-        const item = await this.#client.lookUp(name);
-        const wants = this.#choices.chance(options.p);
-        if (item !== undefined && item.quantity > 0 && wants) await this.#order(name);
-        break;
-      }
-      case "mixed":
-        if (this.#choices.chance(options.p)) await this.#order(name);
-        else await this.#browse(name);
-        break;
-      case "search":
-        await this.#search(name);
-        break;
-      case "lookup":
-        await this.#client.lookUp(name);
-        break;
-      case "order":
-        await this.#order(name);
-        break;
-      case "query": {
-        const own = this.#unverifiedOrders.at(this.#choices.below(Math.max(1, this.#unverifiedOrders.count)));
-        if (options.order !== undefined) await this.#client.queryGivenOrder(options.order);
-        else if (own === undefined) await this.#order(name);
-        else await this.#client.verifyOrder(own);
-        break;
-      }
-    }
-    tally.rounds++;
+    await this.#steps[this.#context.options.mode](this.#choices.item(), this.#context.options);
+    this.#context.tally.counts.rounds++;
   }
+
+  readonly #steps: Readonly<Record<ShopMode, (name: string, options: ShopOptions) => Promise<unknown>>> = {
+    session: async (name, { p }) => {
+      const item = await this.#client.lookUp(name);
+      if (this.#choices.chance(p) && item !== undefined && item.quantity > 0) await this.#order(name);
+    },
+    mixed: (name, { p }) => (this.#choices.chance(p) ? this.#order(name) : this.#browse(name)),
+    search: (name) => this.#search(name),
+    lookup: (name) => this.#client.lookUp(name),
+    order: (name) => this.#order(name),
+    query: (name, { order }) => {
+      const own = this.#unverifiedOrders[this.#choices.below(Math.max(1, this.#unverifiedOrders.length))];
+      if (order !== undefined) return this.#client.queryGivenOrder(order);
+      return own === undefined ? this.#order(name) : this.#client.verifyOrder(own);
+    },
+  };
 
   /**
    * Queries and verifies all of this client's remaining orders, at the end of the run. Stops at the first query that
    * gets no answer.
    */
   async verifyAll(): Promise<void> {
-    for (const own of this.#unverifiedOrders.takeAll()) if (!(await this.#client.verifyOrder(own))) break;
+    const oldest = this.#unverifiedOrders.splice(this.#keptCount % this.#capacity);
+    for (const own of [...oldest, ...this.#unverifiedOrders])
+      if (!(await this.#client.verifyOrder(own))) break;
   }
 
   /** Reads an item: by a look-up or, half of the time if the item has a topic, by a search. */
@@ -105,7 +98,7 @@ export class Shopper {
     // In order mode, the total time is that of the orders alone, provided that they are all verified afterwards.
     if (sampled && (mode !== "order" || verify === "sample")) await this.#client.verifyOrder(own);
     if (verify === "sample" && mode !== "query") return;
-    const forgotten = this.#unverifiedOrders.add(own);
+    const [forgotten] = this.#unverifiedOrders.splice(this.#keptCount++ % this.#capacity, 1, own);
     if (forgotten !== undefined) await this.#client.verifyOrder(forgotten);
   }
 }

@@ -23,42 +23,44 @@ const errorMessagesMax = 20;
  */
 const recentNumbersMax = 2 ** 16;
 
-export class ShopTally {
-  readonly latencies = {
-    lookup: new Histogram(),
-    search: new Histogram(),
-    order: new Histogram(),
-    query: new Histogram(),
-  } as const satisfies Record<RequestKind, Histogram>;
-  readonly refusals = new Map<string, number>();
-  readonly mismatches: Mismatch[] = [];
-  readonly errorMessages: string[] = [];
-  mismatchesTotal = 0;
+/** The counters that the report shows unchanged. */
+export class ShopCounts {
+  rounds = 0;
+  ordersPlaced = 0;
+  /** Orders whose retry got the stored reply of an earlier attempt with the same idempotency key. */
+  ordersReplayed = 0;
+  /** Orders of unknown outcome. Each is also an error, unless the API has no idempotency keys with which to retry. */
+  ordersUnknown = 0;
+  /** Order queries whose answer was compared with the order's confirmation. */
+  ordersVerified = 0;
+  ordersInFlight = 0;
+  /** Confirmations that were compared with their request, which is possible if they repeat one of its fields. */
+  confirmationsCompared = 0;
+  /** Item reads that were checked for staleness, by comparing their log position with that of an earlier answer. */
+  positionsCompared = 0;
+  /** With another system's API: the first refused order's request and reply, as text. */
+  firstRefusal?: string | undefined;
+  /** What happened to the first order of unknown outcome. */
+  firstUnknown?: string | undefined;
+  /** Why the run ended early, if the server stopped answering. */
+  gaveUp?: string | undefined;
+  /** The failures that a user would have seen. Bazaar promises 0 while a majority of replicas is alive. */
   errors = 0;
-  placed = 0;
-  /** The number of orders whose retry got the stored reply of an earlier attempt with the same idempotency key. */
-  replayedCount = 0;
-  unknownOutcomeCount = 0;
-  verified = 0;
+  readonly errorMessages: string[] = [];
+  readonly mismatches: Mismatch[] = [];
+  mismatchesTotal = 0;
+}
+
+export const byRequestKind = <Value>(make: (kind: RequestKind) => Value): Record<RequestKind, Value> =>
+  Object.fromEntries(requestKinds.map((kind) => [kind, make(kind)])) as Record<RequestKind, Value>;
+
+export class ShopTally {
+  readonly counts = new ShopCounts();
+  readonly latencies = byRequestKind(() => new Histogram());
+  readonly refusals = new Map<string, number>();
   restocks = 0;
   /** How the queries for the order number in the options were answered. */
   readonly givenOrder = { found: 0, missing: 0 };
-  /**
-   * The number of order confirmations that were compared with their request. That is possible only if a confirmation
-   * repeats some field of the request.
-   */
-  confirmationsCompared = 0;
-  /**
-   * The number of item reads that were checked for staleness, by comparing their log position with that of an earlier
-   * answer.
-   */
-  positionsCompared = 0;
-  firstRefusal: string | undefined;
-  firstUnknown: string | undefined;
-  /** Why the run ended early, if the server stopped answering. */
-  gaveUp: string | undefined;
-  rounds = 0;
-  ordersInFlight = 0;
   /** True while the clients are shopping; false during the final verification of their orders. */
   isShopping = true;
   longestOrderGapNs = 0;
@@ -74,7 +76,7 @@ export class ShopTally {
   }
 
   recordPlacedOrder(ns: number): void {
-    this.placed++;
+    this.counts.ordersPlaced++;
     this.markOrderGap(ns);
   }
 
@@ -89,12 +91,12 @@ export class ShopTally {
   }
 
   recordMismatch(mismatch: Mismatch): void {
-    this.mismatchesTotal++;
-    if (this.mismatches.length < mismatchesMax) this.mismatches.push(mismatch);
+    this.counts.mismatchesTotal++;
+    if (this.counts.mismatches.length < mismatchesMax) this.counts.mismatches.push(mismatch);
   }
 
   recordError(message: string): void {
-    this.errors++;
-    if (this.errorMessages.length < errorMessagesMax) this.errorMessages.push(message);
+    this.counts.errors++;
+    if (this.counts.errorMessages.length < errorMessagesMax) this.counts.errorMessages.push(message);
   }
 }

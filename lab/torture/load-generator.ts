@@ -11,7 +11,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { monotonicNs } from "../../src/client/clock.ts";
 import { present } from "../../src/lib/assert.ts";
-import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
+import { integerBetween, pick, type Random, seededRandom } from "../../src/lib/random.ts";
+import { ClientGroup } from "../shopper/client-group.ts";
 import { Pacer } from "../shopper/pacer.ts";
 import type { Endpoint, OperationRecorder, PlacedOrder } from "./operation-recorder.ts";
 import { PipelinedReader } from "./pipelined-reader.ts";
@@ -64,13 +65,10 @@ interface LoadClient {
 export class LoadGenerator {
   readonly #recorder: OperationRecorder;
   readonly #seed: number;
-  readonly #stopping = new AbortController();
-  readonly #loops: Promise<void>[] = [];
+  /** The first unexpected error of any client stops the load, and `waitForOrders` and `stop` rethrow it. */
+  readonly #group = new ClientGroup();
   readonly #pipelinedReaders: PipelinedReader[] = [];
   readonly #cancellableOrders: PlacedOrder[] = [];
-  readonly #backgroundRequests = new Set<Promise<unknown>>();
-  /** The first unexpected error of any client. It stops the load, and `waitForOrders` and `stop` rethrow it. */
-  #failure: unknown;
   /** How often a change was first seen at one front-end and then immediately read at another. */
   crossReads = 0;
   pipelinedReads = 0;
@@ -92,10 +90,8 @@ export class LoadGenerator {
 
   /** Stop all clients, then query every placed order once more. */
   async stop(): Promise<void> {
-    this.#stopping.abort();
-    for (const reader of this.#pipelinedReaders) reader.close();
-    await Promise.all([...this.#loops, ...this.#backgroundRequests]);
-    if (this.#failure !== undefined) throw this.#failure;
+    this.abandon();
+    await this.#group.finish();
     const { placedOrderNumbers: placed, endpoints } = this.#recorder;
     let next = 0;
     const verify = async (client: number): Promise<void> => {
@@ -112,13 +108,8 @@ export class LoadGenerator {
 
   /** Stop without waiting for answers, because the market is about to end. */
   abandon(): void {
-    this.#stopping.abort();
+    this.#group.stop();
     for (const reader of this.#pipelinedReaders) reader.close();
-  }
-
-  #fail(error: unknown): void {
-    this.#failure ??= error;
-    this.#stopping.abort();
   }
 
   #startLoops(
@@ -127,19 +118,11 @@ export class LoadGenerator {
     pacer: Pacer | undefined,
     step: (loadClient: LoadClient) => Promise<void>,
   ): void {
-    const { signal } = this.#stopping;
     this.#recorder.endpoints.forEach((endpoint, i) => {
       for (let n = 0; n < count; n++) {
         const client = kind * clientIdsPerKind + n * this.#recorder.endpoints.length + i;
         const loadClient = { client, endpoint, random: this.#randomForClient(client) };
-        const loop = async (): Promise<void> => {
-          while (!signal.aborted) {
-            // `waitForSlot` rejects only when the load is stopped, which the next line checks.
-            await pacer?.waitForSlot(signal).catch(() => undefined);
-            if (!signal.aborted) await step(loadClient);
-          }
-        };
-        this.#loops.push(loop().catch((error: unknown) => this.#fail(error)));
+        this.#group.start(this.#group.repeat(() => step(loadClient), pacer));
       }
     });
   }
@@ -149,8 +132,7 @@ export class LoadGenerator {
   }
 
   #drawItemName(random: Random): string {
-    const from = random() < hotItemProbability ? hotItems : itemNames;
-    return present(from[integerBetween(random, 0, from.length - 1)], "a name");
+    return pick(random, random() < hotItemProbability ? hotItems : itemNames);
   }
 
   async #runWriterStep({ client, endpoint, random }: LoadClient): Promise<void> {
@@ -177,12 +159,12 @@ export class LoadGenerator {
         const index =
           random() < newestOrderShare ? orders.length - 1 : integerBetween(random, 0, orders.length - 1);
         const order = present(orders.splice(index, 1)[0], "an order");
-        this.#runInBackground(this.#cancelAndRead(client, random() < 0.5 ? endpoint : other, order));
+        this.#group.start(this.#cancelAndRead(client, random() < 0.5 ? endpoint : other, order));
       }
     }
     if (dice > 0.1) return;
-    if (dice < 0.05) this.#runInBackground(this.#recorder.query(client, other, placed.number));
-    else this.#runInBackground(this.#recorder.lookUpItem(client, other, name));
+    if (dice < 0.05) this.#group.start(this.#recorder.query(client, other, placed.number));
+    else this.#group.start(this.#recorder.lookUpItem(client, other, name));
   }
 
   /** Reads the order at every front-end as soon as it is cancelled, while some replicas may still lack the cancellation. */
@@ -197,7 +179,7 @@ export class LoadGenerator {
     const other = recorder.nextEndpoint(endpoint);
     const dice = random();
     if (dice < 0.04) {
-      const topic = random() < 0.8 ? topics[integerBetween(random, 0, topics.length - 1)] : undefined;
+      const topic = random() < 0.8 ? pick(random, topics) : undefined;
       await recorder.list(client, endpoint, topic);
       await recorder.list(client, other, topic);
     } else if (dice < 0.1) {
@@ -253,7 +235,7 @@ export class LoadGenerator {
    */
   async #pollFor(condition: () => Promise<boolean | undefined>): Promise<boolean> {
     const until = monotonicNs() + crossReadTimeoutNs;
-    while (monotonicNs() < until && !this.#stopping.signal.aborted) {
+    while (monotonicNs() < until && !this.#group.signal.aborted) {
       const isTrue = await condition();
       if (isTrue !== false) return isTrue === true;
       await sleep(crossReadPollMs);
@@ -272,18 +254,9 @@ export class LoadGenerator {
     };
     const reader = new PipelinedReader(endpoint.port, everyMs, path, (answer) => {
       this.pipelinedReads++;
-      this.#runInBackground(recorder.recordPipelinedRead(client, endpoint, answer));
+      this.#group.start(recorder.recordPipelinedRead(client, endpoint, answer));
     });
     this.#pipelinedReaders.push(reader);
-  }
-
-  /** Lets a request complete in the background. `stop` waits for it, and its failure stops the load. */
-  #runInBackground(request: Promise<unknown> | undefined): void {
-    if (request === undefined) return;
-    const left: Promise<unknown> = request
-      .catch((error: unknown) => this.#fail(error))
-      .finally(() => this.#backgroundRequests.delete(left));
-    this.#backgroundRequests.add(left);
   }
 
   /** Waits until `orders` more writes (orders or cancellations) have been answered. Throws after `withinMs`. */
@@ -292,7 +265,7 @@ export class LoadGenerator {
     const target = answered.length + orders;
     const until = performance.now() + withinMs;
     while (answered.length < target) {
-      if (this.#failure !== undefined) throw this.#failure;
+      this.#group.throwIfFailed();
       if (performance.now() > until)
         throw new Error(
           `expected the market to answer ${orders} more orders within ${withinMs} ms, but it answered fewer`,

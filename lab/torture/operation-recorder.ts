@@ -18,7 +18,7 @@ import type {
   Side,
 } from "../../src/client/types.ts";
 import { present } from "../../src/lib/assert.ts";
-import { HistoryRecorder, type RecordedOperation } from "../shopper/recorder.ts";
+import { type HistoryRecorder, openHistoryRecorder, type RecordedOperation } from "../shopper/recorder.ts";
 import type { PipelinedAnswer } from "./pipelined-reader.ts";
 
 /**
@@ -164,7 +164,7 @@ export class OperationRecorder {
     const endpoints = urls.map((url) => new Endpoint(url, resource));
     try {
       const items = await present(endpoints[0], "a front-end").reads.allItems();
-      const recorder = await HistoryRecorder.create(file, { complete: true, initial: toListRows(items) });
+      const recorder = await openHistoryRecorder(file, { complete: true, initial: toListRows(items) });
       return new OperationRecorder(endpoints, recorder, nextNumber);
     } catch (error) {
       for (const endpoint of endpoints) endpoint.close();
@@ -248,7 +248,7 @@ export class OperationRecorder {
     client: number,
     endpoint: Endpoint,
     answer: PipelinedAnswer,
-  ): Promise<void> | undefined {
+  ): Promise<unknown> | undefined {
     const { start, end, status, position, cache, body } = answer;
     if (status === 503) return undefined;
     if (status !== 200) throw new Error(`${answer.path} was answered ${status}: ${body}`);
@@ -342,7 +342,7 @@ export class OperationRecorder {
   }
 
   /** Add an operation to the history. */
-  add(operation: RecordedOperation): Promise<void> | undefined {
+  add(operation: RecordedOperation): Promise<unknown> | undefined {
     return this.#recorder.add(operation);
   }
 
@@ -369,7 +369,7 @@ export class OperationRecorder {
     what: Omit<RecordedOperation, "start" | "end" | "status">,
     start: number,
     { endNs: end, status, position }: ReplyFacts,
-  ): Promise<void> | undefined {
+  ): Promise<unknown> | undefined {
     return this.#recorder.add({ ...what, start, end, status, position });
   }
 }
