@@ -3,8 +3,7 @@
  * no description of the published systems mentions it. If the machine crashes, unwritten data is lost.
  */
 import type { FileCodec, FileContent } from "../wires/codec/file-codec.ts";
-import type { Fields } from "../wires/codec/placeholders.ts";
-import { isObject, tryParseJson } from "../wires/codec/template.ts";
+import { type Fields, isObject, tryParseJson } from "../wires/codec/template.ts";
 
 /** Writes are executed one after another, in the order of the calls. */
 export interface CourseFiles {

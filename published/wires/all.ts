@@ -7,7 +7,7 @@ import { type CourseItem, type CourseOrder, itemSchema, orderSchema } from "../p
 import { asterix, stock } from "./asterix.ts";
 import { FileCodec } from "./codec/file-codec.ts";
 import { HttpCodec } from "./codec/http-codec.ts";
-import type { WireContext } from "./codec/placeholders.ts";
+import { type WireContext, wireNotation } from "./codec/placeholders.ts";
 import { PyroCodec } from "./codec/pyro-codec.ts";
 import { byRole, type FileLayout, type Role, type Wire } from "./codec/wire.ts";
 import { flask } from "./flask.ts";
@@ -52,15 +52,16 @@ export function createCodecs(
   orders: readonly ServiceAddress[] = [],
   wire: Wire = wires[protocol],
 ): Codecs {
-  const context = { wire, items: new MarketItems(market.items), currency: market.currency, self, orders };
+  const items = new MarketItems(market.items);
+  const notation = wireNotation({ wire, items, currency: market.currency, self, orders });
   return {
     wire,
-    items: context.items,
-    clients: new HttpCodec([...wire.clients, ...wire.frontend], context),
-    http: byRole((role) => new HttpCodec(wire[role], context)),
-    pyro: byRole((role) => wire.pyro?.[role] && new PyroCodec(wire.pyro[role], context)),
-    redisEntry: new FileCodec(redisEntry, itemSchema, context),
-    orderFile: new FileCodec(wire.orderFile, orderSchema, context),
-    catalogFile: new FileCodec(wire.catalogFile ?? defaultCatalogFile, itemSchema, context),
+    items,
+    clients: new HttpCodec([...wire.clients, ...wire.frontend], notation, wire.hasCompactJson),
+    http: byRole((role) => new HttpCodec(wire[role], notation, wire.hasCompactJson)),
+    pyro: byRole((role) => wire.pyro?.[role] && new PyroCodec(wire.pyro[role], notation)),
+    redisEntry: new FileCodec(redisEntry, itemSchema, notation, self.id),
+    orderFile: new FileCodec(wire.orderFile, orderSchema, notation, self.id),
+    catalogFile: new FileCodec(wire.catalogFile ?? defaultCatalogFile, itemSchema, notation, self.id),
   };
 }

@@ -4,8 +4,8 @@
  * contains the values that `shop` compares.
  */
 import * as v from "valibot";
+import { placeholdersIn } from "../../../published/wires/codec/template.ts";
 import { nearest } from "../../../src/lib/nearest.ts";
-import { placeholdersIn } from "./template.ts";
 
 /**
  * The maximum nesting depth of a mapping file, which keeps the recursion over its templates from overflowing the stack.

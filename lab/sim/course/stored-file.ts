@@ -1,6 +1,6 @@
 /** A published server's file on the simulated disk, as the simulator's checks and the playground read it. */
 import type { FileCodec } from "../../../published/wires/codec/file-codec.ts";
-import type { Fields } from "../../../published/wires/codec/placeholders.ts";
+import type { Fields } from "../../../published/wires/codec/template.ts";
 import { assert } from "../../../src/lib/assert.ts";
 import { textAt } from "../modules/text-files.ts";
 

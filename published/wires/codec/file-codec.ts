@@ -1,8 +1,7 @@
 /** Converts between a server's orders or items and the text of its file. It does no I/O. */
 import * as v from "valibot";
 import { extrasOf } from "./extras.ts";
-import type { Fields, WireContext } from "./placeholders.ts";
-import { fill, fillText, match, tryParseJson } from "./template.ts";
+import { type Fields, fill, fillText, match, type Notation, tryParseJson } from "./template.ts";
 import type { FileLayout } from "./wire.ts";
 
 export interface FileContent<Row> {
@@ -15,13 +14,13 @@ export class FileCodec<Row extends Fields> {
   readonly name: string;
   readonly #layout: FileLayout;
   readonly #schema: v.GenericSchema<unknown, Row>;
-  readonly #context: WireContext;
+  readonly #notation: Notation;
 
-  constructor(layout: FileLayout, schema: v.GenericSchema<unknown, Row>, context: WireContext) {
-    this.name = layout.name(context.self.id);
+  constructor(layout: FileLayout, schema: v.GenericSchema<unknown, Row>, notation: Notation, id = 0) {
+    this.name = layout.name(id);
     this.#layout = layout;
     this.#schema = schema;
-    this.#context = context;
+    this.#notation = notation;
   }
 
   write(rows: readonly Row[]): string {
@@ -34,8 +33,8 @@ export class FileCodec<Row extends Fields> {
   /** A row's extras (extras.ts) follow a tab, as a URL's query. The documents' own clients cause none. */
   writeLine(row: Row): string {
     const { record } = this.#layout;
-    if (typeof record !== "string") return JSON.stringify(fill(record, row, this.#context));
-    const line = fillText(record, row, this.#context);
+    if (typeof record !== "string") return JSON.stringify(fill(record, row, this.#notation));
+    const line = fillText(record, row, this.#notation);
     const extras = extrasOf(row, this.#readLine(line)) as Record<string, string> | undefined;
     return extras === undefined ? line : `${line}\t${new URLSearchParams(extras).toString()}`;
   }
@@ -45,7 +44,7 @@ export class FileCodec<Row extends Fields> {
     const content = text.replace(/^\uFEFF/, "");
     if (content.trim() === "") return { rows: [], unreadable: 0 };
     if (typeof record !== "string")
-      return this.check([tryParseJson(content)].flat().map((one) => match(record, one, this.#context)));
+      return this.check([tryParseJson(content)].flat().map((one) => match(record, one, this.#notation)));
     const lines = content.split(/\r?\n/).filter((line) => line !== "" && line !== header);
     return this.check(lines.map((line) => this.#readLine(line)));
   }
@@ -60,7 +59,7 @@ export class FileCodec<Row extends Fields> {
 
   #readLine(line: string): Row | undefined {
     const [plain, query] = line.split("\t");
-    const fields = match(this.#layout.record, plain?.trimEnd(), this.#context);
+    const fields = match(this.#layout.record, plain?.trimEnd(), this.#notation);
     const extras = [...new URLSearchParams(query)].map(([key, value]) => [
       key,
       ["name", "side", "reference", "topic"].includes(key) ? value : Number(value),

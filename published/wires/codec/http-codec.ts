@@ -5,9 +5,8 @@ import type { Headers } from "../../protocol/headers.ts";
 import { NoAnswer, type Reply, type Request } from "../../protocol/messages.ts";
 import { addExtras } from "./extras.ts";
 import { showTemplate, showText } from "./notation.ts";
-import type { WireContext } from "./placeholders.ts";
 import { type Call, flatten, noAnswerMessage, RouteCodec, type Unreadable } from "./route-codec.ts";
-import { fill, fillText, isObject, spacedJson, tryParseJson } from "./template.ts";
+import { fill, fillText, isObject, type Notation, spacedJson, tryParseJson } from "./template.ts";
 import { error, type Route, type RouteReply, type Template } from "./wire.ts";
 
 interface WireMessage {
@@ -54,15 +53,17 @@ export const describeRoute = ({ line, body }: Route): string =>
 
 export class HttpCodec {
   readonly routes: readonly Route[];
-  readonly #context: WireContext;
+  readonly #notation: Notation;
+  readonly #stringify: (value: unknown) => string;
   readonly #codec: RouteCodec;
   /** The routes by the first segment of their path. */
   readonly #routesByName: ReadonlyMap<string | undefined, readonly Route[]>;
 
-  constructor(routes: readonly Route[], context: WireContext) {
+  constructor(routes: readonly Route[], notation: Notation, hasCompactJson = false) {
+    this.#stringify = hasCompactJson ? JSON.stringify : spacedJson;
     this.routes = routes;
-    this.#context = context;
-    this.#codec = new RouteCodec(context, commonHttpReplies);
+    this.#notation = notation;
+    this.#codec = new RouteCodec(notation, commonHttpReplies);
     this.#routesByName = Map.groupBy(routes, (route) => splitUrl(splitLine(route).url).name);
   }
 
@@ -75,8 +76,8 @@ export class HttpCodec {
     const [{ method, url }, fields] = [splitLine(route), flatten(request)];
     const http = {
       method,
-      url: fillText(url, fields, this.#context, encodeURIComponent),
-      ...this.#writeBody(route.body, fill(route.body ?? null, fields, this.#context)),
+      url: fillText(url, fields, this.#notation, encodeURIComponent),
+      ...this.#writeBody(route.body, fill(route.body ?? null, fields, this.#notation)),
     };
     const call = this.readRequest(http);
     if ("status" in call) throw new NoAnswer(`${route.line} cannot carry the request: ${call.message}`);
@@ -133,7 +134,7 @@ export class HttpCodec {
     if (template === undefined) return { headers: {}, body: "" };
     if (typeof template === "string")
       return { headers: { "content-type": "text/plain; charset=utf-8" }, body: String(value) };
-    const body = this.#context.wire.hasCompactJson ? JSON.stringify(value) : spacedJson(value);
+    const body = this.#stringify(value);
     return { headers: { "content-type": "application/json" }, body };
   }
 }

@@ -1,11 +1,11 @@
 /** What each `{placeholder}` of a template stands for. The schemas in messages.ts validate the fields that are read. */
+
+import { present } from "../../../src/lib/assert.ts";
 import type { ServiceAddress } from "../../../src/lib/net/address.ts";
 import { fromMinor } from "../../../src/market/definition/currency.ts";
 import type { MarketItems } from "../../protocol/market-items.ts";
+import type { Placeholder as BoundPlaceholder, Fields, Notation } from "./template.ts";
 import type { Wire } from "./wire.ts";
-
-/** A message's fields, including those of its order, item or change. */
-export type Fields = Readonly<Record<string, unknown>>;
 
 export interface WireContext {
   readonly wire: Wire;
@@ -16,12 +16,10 @@ export interface WireContext {
   readonly self: Pick<ServiceAddress, "id" | "port">;
 }
 
-export interface Placeholder {
+/** A placeholder whose meaning may depend on the system. Inside a text, its value is one word by default. */
+interface Placeholder extends Pick<BoundPlaceholder, "pattern"> {
   write(fields: Fields, context: WireContext): unknown;
-  /** Returns the fields that the value gives, or `undefined` if it is missing or wrong. */
   read(value: unknown, context: WireContext): Fields | undefined;
-  /** What the value looks like inside a text, as a regular expression. By default it is one word. */
-  readonly pattern?: string;
 }
 
 /** URLs have only texts, and the originals also send some numbers as texts in JSON. */
@@ -100,7 +98,7 @@ const oneOf = (...values: readonly unknown[]): Placeholder => ({
   read: (value) => (values.includes(value) ? {} : undefined),
 });
 
-export const placeholders: Readonly<Record<string, Placeholder>> = {
+const placeholders: Readonly<Record<string, Placeholder>> = {
   name: text("name"),
   /** A name without what would end a CSV field, or begin a spreadsheet's formula. */
   csvName: { ...text("name"), write: ({ name }) => String(name).replace(/[",;]|^[=+@-]/g, "_") },
@@ -165,3 +163,11 @@ export const placeholders: Readonly<Record<string, Placeholder>> = {
   yes: oneOf(1, true),
   no: oneOf(0, false, null, undefined),
 };
+
+export function wireNotation(context: WireContext): Notation {
+  const placeholder = (name: string): BoundPlaceholder => {
+    const { write, read, pattern = "[\\w.-]+" } = present(placeholders[name], `the placeholder ${name}`);
+    return { write: (fields) => write(fields, context), read: (value) => read(value, context), pattern };
+  };
+  return { placeholder, firstNumber: context.wire.firstNumber };
+}

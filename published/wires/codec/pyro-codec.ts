@@ -5,9 +5,8 @@ import type { PyroCall, PyroResult } from "../../pyro/payload.ts";
 import { raising } from "../../pyro/raising.ts";
 import { addExtras } from "./extras.ts";
 import { showTemplate } from "./notation.ts";
-import type { WireContext } from "./placeholders.ts";
 import { type Call, flatten, noAnswerMessage, RouteCodec, type Unreadable } from "./route-codec.ts";
-import { fill } from "./template.ts";
+import { fill, type Notation } from "./template.ts";
 import type { Method, PyroInterface, RouteReply } from "./wire.ts";
 
 /** Every method can answer these. */
@@ -24,14 +23,14 @@ export function describeMethod({ line, body }: Method): string {
 export class PyroCodec {
   readonly name: string;
   readonly methods: readonly Method[];
-  readonly #context: WireContext;
+  readonly #notation: Notation;
   readonly #codec: RouteCodec;
 
-  constructor({ name, methods }: PyroInterface, context: WireContext) {
+  constructor({ name, methods }: PyroInterface, notation: Notation) {
     this.name = name;
     this.methods = methods;
-    this.#context = context;
-    this.#codec = new RouteCodec(context, commonPyroReplies);
+    this.#notation = notation;
+    this.#codec = new RouteCodec(notation, commonPyroReplies);
   }
 
   /** Returns `undefined` if no method serves the request. Throws `NoAnswer` if the receiver would refuse it as malformed. */
@@ -39,7 +38,7 @@ export class PyroCodec {
     const route = this.methods.find(({ kind }) => kind === request.kind);
     if (route === undefined) return undefined;
     // Arguments go by position, because another author's parameters may have other names.
-    const args = Object.values(route.body).map((part) => fill(part, flatten(request), this.#context));
+    const args = Object.values(route.body).map((part) => fill(part, flatten(request), this.#notation));
     const pyro = { method: route.line, args, kwargs: {}, headers: {} };
     const call = this.readRequest(pyro);
     if (!("route" in call)) throw new NoAnswer(`${route.line} cannot carry the request`);

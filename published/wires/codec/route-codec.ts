@@ -6,9 +6,17 @@ import type { Headers } from "../../protocol/headers.ts";
 import { type Reply, type Request, replySchema, requestSchema } from "../../protocol/messages.ts";
 import { extrasHeader, withExtras } from "./extras.ts";
 import { showTemplate } from "./notation.ts";
-import type { Fields, WireContext } from "./placeholders.ts";
 import { quote } from "./quote.ts";
-import { fill, findMismatch, isObject, type Mismatch, match, tryParseJson } from "./template.ts";
+import {
+  type Fields,
+  fill,
+  findMismatch,
+  isObject,
+  type Mismatch,
+  match,
+  type Notation,
+  tryParseJson,
+} from "./template.ts";
 import type { Meaning, Route, RouteReply, Template } from "./wire.ts";
 
 /** A request, as both its sender and its receiver know it. */
@@ -84,12 +92,12 @@ function describeMismatch({ path, expected, found }: Mismatch, why: string | und
 }
 
 export class RouteCodec {
-  readonly #context: WireContext;
+  readonly #notation: Notation;
   readonly #commonReplies: readonly RouteReply[];
 
   /** Every route can give the `commonReplies`. */
-  constructor(context: WireContext, commonReplies: readonly RouteReply[]) {
-    this.#context = context;
+  constructor(notation: Notation, commonReplies: readonly RouteReply[]) {
+    this.#notation = notation;
     this.#commonReplies = commonReplies;
   }
 
@@ -100,7 +108,7 @@ export class RouteCodec {
     value: unknown,
     headers: Headers,
   ): Call<Of> | Unreadable {
-    const sent = match(template, value, this.#context);
+    const sent = match(template, value, this.#notation);
     const read = sent && parse(requestSchema, { ...sent, kind: route.kind }, headers);
     if (sent && read?.success && read.output.kind === route.kind)
       return { request: read.output, route, sent };
@@ -114,7 +122,7 @@ export class RouteCodec {
     const replies = [...route.replies, ...this.#commonReplies];
     const [found] = meaningsOf(reply).flatMap((meaning) => replies.filter((one) => one[0] === meaning));
     const [, status, template] = present(found, `the reply ${reply.kind} of ${route.line}`);
-    const filled = (part: Template): unknown => fill(part, { ...sent, ...flatten(reply) }, this.#context);
+    const filled = (part: Template): unknown => fill(part, { ...sent, ...flatten(reply) }, this.#notation);
     return { status: Number(filled(status)), template, value: filled(template) };
   }
 
@@ -127,7 +135,7 @@ export class RouteCodec {
       typeof other === "number" &&
       other !== 200 &&
       isObject(template) &&
-      match(template, value, this.#context) !== undefined;
+      match(template, value, this.#notation) !== undefined;
     if (status === 200 && isObject(value) && (value.error || all.some(isRefusal)))
       return { kind: "unreadable", problem: "a refusal must not have the status 200" };
     const listed = all.filter((one) => one[1] === status);
@@ -155,7 +163,7 @@ export class RouteCodec {
     { status, headers, value, text }: ReceivedReply,
   ): Reply | Unreadable {
     const body = typeof template === "string" ? text : value;
-    const fields = isAnyWording ? {} : match(template, body, this.#context);
+    const fields = isAnyWording ? {} : match(template, body, this.#notation);
     const known = { ...fieldsOfMeaning(meaning), ...(status >= 400 && { status }) };
     const read = fields && parse(replySchema, { ...sent, ...fields, ...known }, headers);
     return read?.success ? read.output : this.#explain(template, body, read?.issues);
@@ -165,7 +173,7 @@ export class RouteCodec {
   #explain(template: Template, value: unknown, [issue]: readonly v.BaseIssue<unknown>[] = []): Unreadable {
     const key = String(issue?.path?.at(-1)?.key);
     const isWrong = (fields: Fields): boolean => key in fields && fields[key] === issue?.input;
-    const mismatch = findMismatch(template, value, this.#context, isWrong);
+    const mismatch = findMismatch(template, value, this.#notation, isWrong);
     if (mismatch === undefined) return wrongExtras;
     return { kind: "unreadable", problem: describeMismatch(mismatch, issue?.message), path: mismatch.path };
   }

@@ -8,6 +8,7 @@ import type { Refusal, Reply, Request } from "../../protocol/messages.ts";
 export type Template =
   | string
   | number
+  | boolean
   | null
   | Each
   | readonly Template[]
