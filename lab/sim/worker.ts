@@ -3,8 +3,8 @@
  * separate process, because hooks.ts rewrites the production modules that it loads, which makes them unusable outside
  * the simulation.
  */
-import { SimulatedCourseRun, ViolationFound } from "./course/history.ts";
-import { SimulatedMarketRun } from "./market/history.ts";
+import { createCourseRun, ViolationFound } from "./course/history.ts";
+import { createMarketRun } from "./market/history.ts";
 import { Coverage } from "./world/coverage.ts";
 import { defaultProtocol, type Task, type TaskResult } from "./world/task.ts";
 import { PromiseBroken, runSimulation, type SimulatedRunOptions } from "./world/world.ts";
@@ -29,8 +29,8 @@ async function runTask({
   try {
     const verdict = await runSimulation(options, (world) =>
       log === "course"
-        ? new SimulatedCourseRun(world, options, protocol, model)
-        : new SimulatedMarketRun(world, coverage, options),
+        ? createCourseRun(world, options, protocol, model)
+        : createMarketRun(world, coverage, options),
     );
     return { ...result(), kind: "ok", verdict };
   } catch (error) {

@@ -5,7 +5,7 @@
 
 import { repeatedlyHangMinorityOfDisks } from "../../lab/sim/faults/common-faults.ts";
 import { Coverage } from "../../lab/sim/world/coverage.ts";
-import { FailoverObserver } from "../../lab/sim/world/failover-observer.ts";
+import { observeFailovers } from "../../lab/sim/world/failover-observer.ts";
 import { assert, present } from "../../src/lib/assert.ts";
 import { integerBetween, seededRandom } from "../../src/lib/random.ts";
 import { Clients } from "./clients.ts";
@@ -53,9 +53,9 @@ export function runHistory(options: HistoryOptions): HistoryResult {
   const clients = new Clients(cluster, createIndependentRandom(seed, 0x72_6561)() < 0.2);
   const operator = new Operator(cluster, changes.everyMs);
   const logFaults = new LogFaults(cluster);
-  const failoverObserver = new FailoverObserver(schedule, coverage);
+  const observeStep = observeFailovers(schedule, coverage);
   cluster.onStep = ({ machine, running }, input) => {
-    failoverObserver.onStep(running, input);
+    observeStep(running, input);
     logFaults.failovers.onStep(machine, running, input);
   };
   for (const machine of machines) cluster.start(machine);

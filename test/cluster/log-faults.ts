@@ -5,7 +5,7 @@
  * (swarm testing).
  */
 import { commonFaults } from "../../lab/sim/faults/common-faults.ts";
-import { FailoverFaults } from "../../lab/sim/faults/failover-faults.ts";
+import { createFailoverFaults, type FailoverFaults } from "../../lab/sim/faults/failover-faults.ts";
 import { type Fault, Nemesis } from "../../lab/sim/faults/nemesis.ts";
 import type { Machine } from "../../lab/sim/machines/machine.ts";
 import type { Effect } from "../../src/replication/raft/effect.ts";
@@ -34,7 +34,7 @@ export class LogFaults {
   constructor(cluster: LogCluster) {
     const { schedule, holders } = cluster;
     this.#cluster = cluster;
-    this.failovers = new FailoverFaults(cluster, {
+    this.failovers = createFailoverFaults(cluster, {
       holders: holders.map(({ machine }) => machine),
       resetConnections: (at, peer) => this.#resetConnections(at, peer),
       stopGracefully: this.#stopGracefully,

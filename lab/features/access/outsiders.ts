@@ -27,11 +27,7 @@ export function startStrangers(clients: Clients, callers: Callers): void {
     if (clients.isBusy) return;
     const write = orderWrite(drawOrderRequest(schedule, items));
     const own = { ...write, request: { ...write.request, sender } };
-    void writeUntilAnswered(
-      clients,
-      { client: strangerClientId, write: own, key: undefined },
-      schedule.pick(ports),
-    );
+    void writeUntilAnswered(clients, { client: strangerClientId, write: own, key: undefined });
   });
 }
 

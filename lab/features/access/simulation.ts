@@ -7,13 +7,13 @@
 import { seededRandom } from "../../../src/lib/random.ts";
 import { hasRollingUpgrade } from "../../sim/market/rolling-upgrade.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
-import { Buyers } from "./buyers.ts";
+import { createBuyers } from "./buyers.ts";
 import { Callers } from "./callers.ts";
 import { findBuyerLimitViolation } from "./invariants.ts";
 import { findWronglyAnsweredCall } from "./model-calls.ts";
 import { findForbiddenAnonymousRead, findUnauthorizedChange, findWrongAuthor } from "./model-feed.ts";
 import { draftItem, findHiddenItemViolation } from "./model-hidden.ts";
-import { Operator } from "./operator.ts";
+import { createOperator } from "./operator.ts";
 import { probeHiddenItem, startStrangers, useExpiringTokens, useRevokedKey } from "./outsiders.ts";
 import { type AccessSituation, situations } from "./situations.ts";
 
@@ -70,11 +70,11 @@ export const simulation: Simulation<AccessSituation> = {
     if (plan === undefined) return {};
     const { clients } = scene;
     const callers = new Callers(scene);
-    const operator = new Operator(scene, callers, {
+    const operator = createOperator(scene, callers, {
       by: { key: plan.hasToken ? "BAZAAR_TOKEN" : "local" },
       secret: operatorSecret,
     });
-    const buyers = new Buyers(scene, callers, operator);
+    const buyers = createBuyers(scene, callers, operator);
     clients.sender = callers.authenticatedSender(() => operator.shopKey);
     return {
       ownItems: [draftItem.name],

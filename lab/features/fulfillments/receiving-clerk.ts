@@ -35,65 +35,61 @@ function drawLines(schedule: Schedule, shelf: Shelf): readonly Line[] {
     .map((name) => ({ name, quantity: schedule.between(1, 3) }));
 }
 
-export class ReceivingClerk {
-  readonly #context: SimulationContext<string>;
-  readonly #send: (request: Request) => Promise<Reply>;
-  readonly #received: DeliveryNote[] = [];
+/** `send` repeats a request until it is answered. */
+export function createReceivingClerk(
+  { clients, reached }: SimulationContext<string>,
+  send: (request: Request) => Promise<Reply>,
+) {
+  const { schedule } = clients;
+  const received: DeliveryNote[] = [];
 
-  /** `send` repeats a request until it is answered. */
-  constructor(context: SimulationContext<string>, send: (request: Request) => Promise<Reply>) {
-    this.#context = context;
-    this.#send = send;
-  }
-
-  /** Imports a new note or an earlier one. The caller then compares the market's stock with `shelf`. */
-  async work(shelf: Shelf): Promise<void> {
-    const { schedule } = this.#context.clients;
-    if (this.#received.length > 0 && schedule.chance(0.5)) return this.#repeat(schedule.pick(this.#received));
-    const [location, lines] = [schedule.pick(["default", "annex"]), drawLines(schedule, shelf)];
-    if (lines.length === 0) return;
-    const note = { name: `DN-${this.#received.length + 1}`, location, lines };
-    const copies = Array.from({ length: schedule.between(1, 2) }, () => this.#add(note));
-    // All replies may report a repetition, because the first one can be lost.
-    const firsts = (await Promise.all(copies)).filter((isFirst) => isFirst);
-    assert(firsts.length <= 1, `the delivery ${note.name} was added by two concurrent requests`);
-    for (const { name, quantity } of lines)
-      shelf.setOnHand(name, location, shelf.onHand(name, location) + quantity);
-    shelf.reconcileLocations();
-    this.#received.push(note);
-    this.#context.reached(deliverySituations.added);
-  }
-
-  async #repeat(note: DeliveryNote): Promise<void> {
-    const { clients, reached } = this.#context;
-    if (clients.schedule.chance(0.6)) {
-      assert(!(await this.#add(note)), `the delivery ${note.name} was added again`);
+  async function repeat(note: DeliveryNote): Promise<void> {
+    if (schedule.chance(0.6)) {
+      assert(!(await add(note)), `the delivery ${note.name} was added again`);
       return reached(deliverySituations.repeated);
     }
     const lines = note.lines.map(({ name, quantity }) => ({ name, quantity: quantity + 1 }));
-    const { error } = JSON.parse((await this.#import({ ...note, lines })).body);
+    const { error } = JSON.parse((await importNote({ ...note, lines })).body);
     assertMatchesModel(`the refusal of other goods as ${note.name}`, error?.reason, "delivery-name-taken");
     reached(deliverySituations.refused);
   }
 
   /** Resolves to whether the market says that this request has added the goods. */
-  async #add(note: DeliveryNote): Promise<boolean> {
-    const { status, body } = await this.#import(note);
+  async function add(note: DeliveryNote): Promise<boolean> {
+    const { status, body } = await importNote(note);
     assert(status === 200, () => `${JSON.stringify(note)} was answered ${status} ${body}`);
     const { units, alreadyAddedAt } = JSON.parse(body).data.delivery;
     assertMatchesModel(`the units of ${note.name}`, units, sum(note.lines.map(({ quantity }) => quantity)));
     return alreadyAddedAt === undefined;
   }
 
-  #import({ name, location, lines }: DeliveryNote): Promise<Reply> {
-    const { clients } = this.#context;
-    const spelling = clients.schedule.pick([name, name.toLowerCase()]);
+  function importNote({ name, location, lines }: DeliveryNote): Promise<Reply> {
+    const spelling = schedule.pick([name, name.toLowerCase()]);
     // Two drawn notes may have the same rows.
-    return this.#send({
+    return send({
       method: "POST",
       url: `${clients.itemPath("import")}?delivery=${spelling}&location=${location}&answer=delivery=new`,
       headers: { "content-type": "text/csv" },
       body: ["Name,Qty Received", ...lines.map((line) => `${line.name},${line.quantity}`)].join("\n"),
     });
   }
+
+  return {
+    /** Imports a new note or an earlier one. The caller then compares the market's stock with `shelf`. */
+    async work(shelf: Shelf): Promise<void> {
+      if (received.length > 0 && schedule.chance(0.5)) return repeat(schedule.pick(received));
+      const [location, lines] = [schedule.pick(["default", "annex"]), drawLines(schedule, shelf)];
+      if (lines.length === 0) return;
+      const note = { name: `DN-${received.length + 1}`, location, lines };
+      const copies = Array.from({ length: schedule.between(1, 2) }, () => add(note));
+      // All replies may report a repetition, because the first one can be lost.
+      const firsts = (await Promise.all(copies)).filter((isFirst) => isFirst);
+      assert(firsts.length <= 1, `the delivery ${note.name} was added by two concurrent requests`);
+      for (const { name, quantity } of lines)
+        shelf.setOnHand(name, location, shelf.onHand(name, location) + quantity);
+      shelf.reconcileLocations();
+      received.push(note);
+      reached(deliverySituations.added);
+    },
+  };
 }

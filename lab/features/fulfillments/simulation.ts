@@ -12,6 +12,14 @@ import { type ItemDefinition, toStockFields } from "../../../src/market/definiti
 import type { Sender } from "../../sim/market/clients.ts";
 import { isBlockedByImport, replyPosition } from "../../sim/market/retried-write.ts";
 import type { Participant, Simulation, SimulationContext } from "../../sim/market/simulated-feature.ts";
+import {
+  isTransient,
+  okBody,
+  type Page,
+  readFeed,
+  retryMs,
+  untilAnswered,
+} from "../../sim/market/until-answered.ts";
 import { epochMs } from "../../sim/modules/clock.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import type { Reply } from "../../sim/world/http-client.ts";
@@ -20,12 +28,12 @@ import { hasLinkedItems } from "../items/locations/simulation.ts";
 import { hasSaleDates } from "../items/simulation.ts";
 import { sellsScarceGoods } from "../waiting-room/simulation.ts";
 import { operatorToken, withOperatorToken } from "../waiting-room/storefront.ts";
-import { Bookkeeper, type CashBookRow } from "./bookkeeper.ts";
+import { type CashBookRow, createBookkeeper } from "./bookkeeper.ts";
 import { drawParcelTable, drawRound } from "./draw-actions.ts";
 import { type Action, type ReplyData, shopItemNames, shopItems } from "./model-actions.ts";
 import { checkFeed, type FeedChange } from "./model-feed.ts";
 import { type ReportTotal, ShopModel } from "./model-shop.ts";
-import { deliverySituations, ReceivingClerk } from "./receiving-clerk.ts";
+import { createReceivingClerk, deliverySituations } from "./receiving-clerk.ts";
 import { parcelImportRequest, requestForAction } from "./requests.ts";
 
 /**
@@ -102,12 +110,11 @@ export const simulation: Simulation = {
   items: (seed) => (hasMailOrderShop(seed) ? items : []),
   locations: (seed) => (hasMailOrderShop(seed) ? [{ name: "annex", sells: true }] : []),
   frontendSettings: (seed) => (hasMailOrderShop(seed) ? { localToken: operatorToken } : {}),
-  join: (scene) => (hasMailOrderShop(scene.seed) ? new MailOrderParticipant(scene) : {}),
+  join: (scene) => (hasMailOrderShop(scene.seed) ? joinWithMailOrderShop(scene) : {}),
 };
 
 const mailOrderClientId = 6_000_000;
 const roundPauseMsMax = 600;
-const retryMs = 300;
 /**
  * The timeout starts at this value, and grows by the same amount with each retry, up to a limit. Early attempts time
  * out quickly because a round waits for its slowest request.
@@ -119,66 +126,19 @@ const deliveryChance = 0.2;
 const bookkeepingChance = 0.3;
 const yearMs = 365 * 86_400_000;
 
-const isRetryableReply = (reply: Reply, key: string | undefined): boolean =>
-  [429, 503, 504].includes(reply.status) || (key === undefined && isBlockedByImport(reply));
+function joinWithMailOrderShop(scene: SimulationContext<string>): Participant {
+  const { clients, reached } = scene;
+  const { schedule, http, ports } = clients;
+  const bookkeeper = createBookkeeper(clients, sendUntilAnswered);
+  const receivingClerk = createReceivingClerk(scene, sendUntilAnswered);
+  const shop = new ShopModel();
+  let isRunning = true;
 
-class MailOrderParticipant implements Participant {
-  readonly ownItems = shopItemNames;
-  readonly slowsShoppers = 3;
-  readonly #context: SimulationContext<string>;
-  readonly #shopModel = new ShopModel();
-  readonly #bookkeeper: Bookkeeper;
-  readonly #receivingClerk: ReceivingClerk;
-  #isRunning = true;
-
-  constructor(scene: SimulationContext<string>) {
-    this.#context = scene;
-    this.#bookkeeper = new Bookkeeper(scene.clients, (request, key) => this.#sendUntilAnswered(request, key));
-    this.#receivingClerk = new ReceivingClerk(scene, (request) => this.#sendUntilAnswered(request));
-  }
-
-  start(): void {
-    void this.#runRounds();
-  }
-
-  unfinished(): string | undefined {
-    return this.#isRunning ? "the mail-order shop waits for an answer" : undefined;
-  }
-
-  async readEverything(): Promise<void> {
-    const shop = this.#shopModel;
-    const day = (offsetMs: number): string => new Date(epochMs + offsetMs).toISOString().slice(0, 10);
-    const report = `/reports/sales?from=${day(-yearMs)}&to=${day(yearMs)}`;
-    await Promise.all([
-      this.#checkStockLevels(),
-      this.#bookkeeper.checkEverything(),
-      ...["unfulfilled", "partial", "fulfilled"].map(async (state) =>
-        shop.checkOrderList(
-          state,
-          await this.#readPages(`/orders?fulfillment=${state}&limit=1000`, "before"),
-        ),
-      ),
-      ...[...shop.orders.keys()].map(async (number) =>
-        shop.checkOrder(await this.#readData(`/orders/${number}`)),
-      ),
-    ]);
-    shop.checkReport((await this.#readData<{ total: ReportTotal }>(report)).total);
-    checkFeed(shop.orders, await this.#readFeed());
-    if (this.#bookkeeper.hasMovedMoney)
-      this.#bookkeeper.checkCashBook(
-        await this.#readPages<CashBookRow>("/reports/cash-book?limit=1000", "after"),
-      );
-  }
-
-  async #runRounds(): Promise<void> {
-    const { clients, reached } = this.#context;
-    const { schedule, http } = clients;
+  async function runRounds(): Promise<void> {
     while (!clients.isStopped) {
-      const calls = await Promise.all(
-        drawRound(schedule, this.#shopModel).map((action) => this.#sendAction(action)),
-      );
+      const calls = await Promise.all(drawRound(schedule, shop).map((action) => sendAction(action)));
       for (const { action, answer } of calls.sort((a, b) => a.position - b.position)) {
-        this.#shopModel.applyAnswer(action, answer);
+        shop.applyAnswer(action, answer);
         const situation = situations[typeof answer === "string" ? answer : action.kind];
         if (situation !== undefined) reached(situation);
         if (typeof answer === "string") continue;
@@ -187,38 +147,36 @@ class MailOrderParticipant implements Participant {
         if (action.kind === "correct" && action.correction.reallocate) reached(reallocatedSituation);
         if ("mark" in action && action.mark.paidElsewhere) reached(paidElsewhereSituation);
       }
-      if (schedule.chance(importChance)) await this.#importParcels();
-      if (schedule.chance(deliveryChance)) await this.#receivingClerk.work(this.#shopModel.shelf);
-      await this.#checkStockLevels();
-      await Promise.all([this.#keepBooks(), http.wait(schedule.random() * roundPauseMsMax)]);
+      if (schedule.chance(importChance)) await importParcels();
+      if (schedule.chance(deliveryChance)) await receivingClerk.work(shop.shelf);
+      await checkStockLevels();
+      await Promise.all([keepBooks(), http.wait(schedule.random() * roundPauseMsMax)]);
     }
-    this.#isRunning = false;
+    isRunning = false;
   }
 
-  async #keepBooks(): Promise<void> {
-    const { clients, reached } = this.#context;
-    const numbers = [...this.#shopModel.orders.keys()];
-    if (numbers.length === 0 || !clients.schedule.chance(bookkeepingChance)) return;
-    const number = clients.schedule.pick(numbers);
-    await this.#bookkeeper.workOn(number);
-    for (const [order, revision] of await this.#bookkeeper.readRevisions(number))
-      this.#shopModel.revisions.set(order, revision);
+  async function keepBooks(): Promise<void> {
+    const numbers = [...shop.orders.keys()];
+    if (numbers.length === 0 || !schedule.chance(bookkeepingChance)) return;
+    const number = schedule.pick(numbers);
+    await bookkeeper.workOn(number);
+    for (const [order, revision] of await bookkeeper.readRevisions(number))
+      shop.revisions.set(order, revision);
     reached(bookkeepingSituation);
-    if (this.#bookkeeper.hasMovedMoney) reached(movedSituation);
+    if (bookkeeper.hasMovedMoney) reached(movedSituation);
   }
 
-  async #sendAction(
+  async function sendAction(
     action: Action,
   ): Promise<{ action: Action; answer: ReplyData | string; position: number }> {
-    const { clients } = this.#context;
     const [request, key, start] = [
       requestForAction(clients, action),
       clients.newIdempotencyKey(),
-      clients.http.nowNs,
+      http.nowNs,
     ];
     // Sometimes send the request twice, as if the first answer had been lost.
-    if (clients.schedule.chance(repeatChance)) await this.#sendUntilAnswered(request, key);
-    const reply = await this.#sendUntilAnswered(request, key);
+    if (schedule.chance(repeatChance)) await sendUntilAnswered(request, key);
+    const reply = await sendUntilAnswered(request, key);
     const { status, body } = reply;
     assert(
       [200, 404, 409].includes(status),
@@ -237,7 +195,7 @@ class MailOrderParticipant implements Participant {
         side: "buy",
         lines,
       } as const;
-      clients.record({ ...asked, start, end: clients.http.nowNs, status, position, number: answer.number });
+      clients.record({ ...asked, start, end: http.nowNs, status, position, number: answer.number });
     }
     return { action, answer, position };
   }
@@ -246,59 +204,82 @@ class MailOrderParticipant implements Participant {
    * Imports a table of parcels. It runs between rounds, because an import's reply has no log position by which the
    * model could order it among concurrent actions.
    */
-  async #importParcels(): Promise<void> {
-    const { clients, reached } = this.#context;
-    const rows = drawParcelTable(clients.schedule, this.#shopModel);
+  async function importParcels(): Promise<void> {
+    const rows = drawParcelTable(schedule, shop);
     if (rows.length === 0) return;
-    const { status, body } = await this.#sendUntilAnswered(parcelImportRequest(rows));
+    const { status, body } = await sendUntilAnswered(parcelImportRequest(rows));
     assert(status === 200, () => `${JSON.stringify(rows)} was answered ${status} ${body}`);
-    this.#shopModel.applyImportSummary(rows, JSON.parse(body).data);
+    shop.applyImportSummary(rows, JSON.parse(body).data);
     if (rows.length > 1) reached(importRepeatedSituation);
   }
 
-  async #checkStockLevels(): Promise<void> {
-    const { clients } = this.#context;
+  async function checkStockLevels(): Promise<void> {
     const stocked = shopItemNames.filter((name) => shopItems[name].stock !== undefined);
     await Promise.all(
-      stocked.map(async (name) =>
-        this.#shopModel.checkStock(name, await this.#readData(clients.itemPath(name))),
-      ),
+      stocked.map(async (name) => shop.checkStock(name, await readData(clients.itemPath(name)))),
     );
   }
 
-  async #readData<Data>(url: string): Promise<Data> {
-    return (await this.#getJson<Data>(url)).data;
+  async function readData<Data>(url: string): Promise<Data> {
+    return (await getJson<Data>(url)).data;
   }
 
   /**
    * Reads all pages of a list. It follows `next`, because a page may have fewer rows than `limit` without
    * being the last.
    */
-  async #readPages<Row>(url: string, cursor: "before" | "after", start = ""): Promise<readonly Row[]> {
-    const { data, next } = await this.#getJson<readonly Row[]>(url + start);
-    return next ? [...data, ...(await this.#readPages<Row>(url, cursor, `&${cursor}=${next}`))] : data;
+  async function readPages<Row>(
+    url: string,
+    cursor: "before" | "after",
+    start = "",
+  ): Promise<readonly Row[]> {
+    const { data, next } = await getJson<readonly Row[]>(url + start);
+    return next ? [...data, ...(await readPages<Row>(url, cursor, `&${cursor}=${next}`))] : data;
   }
 
-  async #readFeed(after = "0"): Promise<readonly FeedChange[]> {
-    const { data, next } = await this.#getJson<readonly FeedChange[]>(`/changes?after=${after}&limit=1000`);
-    return next === after ? data : [...data, ...(await this.#readFeed(next))];
+  async function getJson<Data>(url: string): Promise<Page<Data>> {
+    return okBody(await sendUntilAnswered({ method: "GET", url }), url);
   }
 
-  async #getJson<Data>(url: string): Promise<{ readonly data: Data; readonly next?: string }> {
-    const { status, body } = await this.#sendUntilAnswered({ method: "GET", url });
-    assert(status === 200, () => `GET ${url}: ${status} ${body}`);
-    return JSON.parse(body);
-  }
-
-  async #sendUntilAnswered(request: Request, key?: string): Promise<Reply> {
-    const { clients } = this.#context;
-    const { schedule, ports, http } = clients;
-    for (let attempt = 1; ; attempt++) {
+  function sendUntilAnswered(request: Request, key?: string): Promise<Reply> {
+    const send = (attempt: number) => {
       const sender: Sender = (port, keyed, timeoutMs) =>
         http.request(port, withOperatorToken(keyed), Math.min(timeoutMs, attempt * timeoutStepMs));
-      const outcome = await clients.send(schedule.pick(ports), { ...request, sender }, key);
-      if (outcome.kind === "reply" && !isRetryableReply(outcome, key)) return outcome;
-      await clients.waitToRetry(schedule.random() * retryMs);
-    }
+      return clients.send(schedule.pick(ports), { ...request, sender }, key);
+    };
+    const isRetryable = (reply: Reply): boolean =>
+      isTransient(reply) || (key === undefined && isBlockedByImport(reply));
+    return untilAnswered(send, () => clients.waitToRetry(schedule.random() * retryMs), isRetryable);
   }
+
+  return {
+    ownItems: shopItemNames,
+    slowsShoppers: 3,
+    start(): void {
+      void runRounds();
+    },
+
+    unfinished(): string | undefined {
+      return isRunning ? "the mail-order shop waits for an answer" : undefined;
+    },
+
+    async readEverything(): Promise<void> {
+      const day = (offsetMs: number): string => new Date(epochMs + offsetMs).toISOString().slice(0, 10);
+      const report = `/reports/sales?from=${day(-yearMs)}&to=${day(yearMs)}`;
+      await Promise.all([
+        checkStockLevels(),
+        bookkeeper.checkEverything(),
+        ...["unfulfilled", "partial", "fulfilled"].map(async (state) =>
+          shop.checkOrderList(state, await readPages(`/orders?fulfillment=${state}&limit=1000`, "before")),
+        ),
+        ...[...shop.orders.keys()].map(async (number) =>
+          shop.checkOrder(await readData(`/orders/${number}`)),
+        ),
+      ]);
+      shop.checkReport((await readData<{ total: ReportTotal }>(report)).total);
+      checkFeed(shop.orders, await readFeed<FeedChange>(getJson));
+      if (bookkeeper.hasMovedMoney)
+        bookkeeper.checkCashBook(await readPages<CashBookRow>("/reports/cash-book?limit=1000", "after"));
+    },
+  };
 }

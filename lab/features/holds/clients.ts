@@ -4,7 +4,6 @@
  * are retried with the same idempotency key until they are answered.
  */
 import type { HoldState, Operation } from "../../check/history.ts";
-import type { Clients } from "../../sim/market/clients.ts";
 import { drawOrderRequest } from "../../sim/market/order-requests.ts";
 import { readItem } from "../../sim/market/reads.ts";
 import { writeUntilAnswered } from "../../sim/market/retried-write.ts";
@@ -41,43 +40,19 @@ const referenceChance = 0.2;
  */
 const firstHoldClientId = 2_000_000;
 
-export class HoldClients {
-  readonly #clients: Clients;
-  readonly #reportSituation: (situation: HoldSituation) => void;
-  readonly #createdHolds: PlacedHold[] = [];
-  #lastClientId = firstHoldClientId;
-  #lastKeyNumber = 0;
+export function createHoldClients({ clients, reached }: SimulationContext<HoldSituation>) {
+  const { schedule, http, ports, items } = clients;
+  const createdHolds: PlacedHold[] = [];
+  let lastClientId = firstHoldClientId;
+  let lastKeyNumber = 0;
 
-  constructor({ clients, reached }: SimulationContext<HoldSituation>) {
-    this.#clients = clients;
-    this.#reportSituation = reached;
-  }
-
-  /** Starts a new client about every `everyMs` milliseconds. */
-  start(everyMs: number): void {
-    this.#clients.repeat(everyMs, () => {
-      if (!this.#clients.isBusy) void this.#holdAndFollowUp(++this.#lastClientId);
-    });
-  }
-
-  /** Queries the final state of every hold, and retries until each query is answered. */
-  async queryAllHolds(): Promise<void> {
-    const { http } = this.#clients;
-    await Promise.all(
-      this.#createdHolds.map(async (held) => {
-        while ((await this.#query(this.#lastClientId, held)) === undefined) await http.wait(100);
-      }),
-    );
-  }
-
-  async #holdAndFollowUp(client: number): Promise<void> {
-    const { schedule, http, items } = this.#clients;
+  async function holdAndFollowUp(client: number): Promise<void> {
     const expiresIn = schedule.pick(holdDurations);
     const order = { ...drawOrderRequest(schedule, items), side: "buy" } as const;
-    const made = await this.#write(client, placeHoldWrite(order, expiresIn));
+    const made = await send(client, placeHoldWrite(order, expiresIn));
     if (made?.status !== 200 || made.hold === undefined) return;
     const held: PlacedHold = { hold: made.hold, lines: order.lines, reference: order.reference };
-    this.#createdHolds.push(held);
+    createdHolds.push(held);
     const plan = schedule.pick([
       "confirm",
       "confirm",
@@ -93,95 +68,102 @@ export class HoldClients {
     // after `expiresIn`.
     const lateMs = expiresIn * 1_000 * (0.6 + 0.4 * schedule.random()) + schedule.pick([0, 500, 1_500]);
     await http.wait(isLate ? lateMs : 1_500 * schedule.random());
-    if (plan === "watch") return this.#watchExpiry(client, held, expiresIn);
-    if (schedule.chance(queryChance)) void this.#query(client, held);
+    if (plan === "watch") return watchExpiry(client, held, expiresIn);
+    if (schedule.chance(queryChance)) void query(client, held);
     if (plan === "extend") {
       const seconds = schedule.pick(holdDurations);
-      await this.#write(client, extendHoldWrite(held, seconds));
+      await send(client, extendHoldWrite(held, seconds));
       await http.wait(Math.min(5, seconds) * 1_000 * (0.5 + 0.4 * schedule.random()));
     }
-    if (plan === "release") await this.#write(client, releaseHoldWrite(held));
-    else if (plan === "race") await this.#raceToEndHold(client, held);
-    else await this.#confirm(client, held);
-    if (schedule.chance(queryChance)) await this.#query(client, held);
-    this.#readItems(client, held);
+    if (plan === "release") await send(client, releaseHoldWrite(held));
+    else if (plan === "race") await raceToEndHold(client, held);
+    else await confirm(client, held);
+    if (schedule.chance(queryChance)) await query(client, held);
+    readItems(client, held);
   }
 
-  async #query(client: number, held: PlacedHold): Promise<HoldState | undefined> {
-    const state = await queryHold(this.#clients, client, held);
-    if (state === "expired") this.#reportSituation("a hold was shown as expired");
+  async function query(client: number, held: PlacedHold): Promise<HoldState | undefined> {
+    const state = await queryHold(clients, client, held);
+    if (state === "expired") reached("a hold was shown as expired");
     return state;
   }
 
   /** Reads the hold's items at every front-end, so that the checkers notice a cache that still shows the old stock. */
-  #readItems(client: number, { lines }: PlacedHold): void {
-    if (this.#clients.isStopped) return;
+  function readItems(client: number, { lines }: PlacedHold): void {
+    if (clients.isStopped) return;
     for (const item of new Set(lines.map((line) => line.item)))
-      for (const port of this.#clients.ports) void readItem(this.#clients, client, port, item);
+      for (const port of ports) void readItem(clients, client, port, item);
   }
 
   /**
    * Lets the hold expire while reading its items, which keeps them cached. After the expiry, every front-end must show
    * the units as returned.
    */
-  async #watchExpiry(client: number, held: PlacedHold, expiresIn: number): Promise<void> {
-    const { http } = this.#clients;
+  async function watchExpiry(client: number, held: PlacedHold, expiresIn: number): Promise<void> {
     if (expiresIn > expiryWaitSecondsMax) return;
     await http.wait(expiresIn * 900);
     let state: HoldState | undefined = "active";
-    while (!this.#clients.isStopped && (state === "active" || state === undefined)) {
-      await this.#probeCachesOnChange(client, held);
-      state = await this.#query(client, held);
+    while (!clients.isStopped && (state === "active" || state === undefined)) {
+      await probeCachesOnChange(client, held);
+      state = await query(client, held);
     }
-    this.#readItems(client, held);
+    readItems(client, held);
   }
 
   /**
    * Polls one of the hold's items at one front-end every few milliseconds. When the item changes, reads it at all other
    * front-ends at once: none may still show the old state.
    */
-  async #probeCachesOnChange(client: number, { lines }: PlacedHold): Promise<void> {
-    const { schedule, http, ports } = this.#clients;
+  async function probeCachesOnChange(client: number, { lines }: PlacedHold): Promise<void> {
     const from = schedule.pick(ports);
     const item = schedule.pick(lines).item;
     let last: number | undefined;
     for (let i = 0; i < 20; i++) {
-      const position = await readItem(this.#clients, client, from, item);
+      const position = await readItem(clients, client, from, item);
       if (position !== last && i > 0)
-        for (const port of ports) if (port !== from) void readItem(this.#clients, client, port, item);
+        for (const port of ports) if (port !== from) void readItem(clients, client, port, item);
       last = position;
       await http.wait(8 * schedule.random());
     }
   }
 
-  #confirm(client: number, held: PlacedHold): Promise<Operation | undefined> {
-    const { schedule } = this.#clients;
-    return this.#write(client, confirmHoldWrite(held, schedule.chance(referenceChance) ? "paid" : undefined));
+  function confirm(client: number, held: PlacedHold): Promise<Operation | undefined> {
+    return send(client, confirmHoldWrite(held, schedule.chance(referenceChance) ? "paid" : undefined));
   }
 
   /**
    * Sends a confirmation concurrently with a release or a second confirmation of the same hold. At most one may
    * succeed.
    */
-  async #raceToEndHold(client: number, held: PlacedHold): Promise<void> {
-    const { schedule } = this.#clients;
-    const other = schedule.chance(0.5)
-      ? this.#write(client, releaseHoldWrite(held))
-      : this.#confirm(client, held);
-    const answers = await Promise.all([this.#confirm(client, held), other]);
+  async function raceToEndHold(client: number, held: PlacedHold): Promise<void> {
+    const other = schedule.chance(0.5) ? send(client, releaseHoldWrite(held)) : confirm(client, held);
+    const answers = await Promise.all([confirm(client, held), other]);
     if (answers.filter((answer) => answer?.status === 200).length === 1)
-      this.#reportSituation("two requests wanted to end the same hold");
+      reached("two requests wanted to end the same hold");
   }
 
-  async #write(client: number, write: Write): Promise<Operation | undefined> {
-    const { schedule, ports } = this.#clients;
-    if (this.#clients.isStopped) return undefined;
-    const key = `hold-key-${++this.#lastKeyNumber}`;
-    const answer = await writeUntilAnswered(this.#clients, { client, write, key }, schedule.pick(ports));
+  async function send(client: number, write: Write): Promise<Operation | undefined> {
+    if (clients.isStopped) return undefined;
+    const key = `hold-key-${++lastKeyNumber}`;
+    const answer = await writeUntilAnswered(clients, { client, write, key });
     const situation = answer && coverageLabelFor(answer);
-    if (situation !== undefined) this.#reportSituation(situation);
+    if (situation !== undefined) reached(situation);
     return answer;
   }
+
+  return {
+    /** Starts a new client about every `everyMs` milliseconds. */
+    start(everyMs: number): void {
+      clients.repeat(everyMs, () => {
+        if (!clients.isBusy) void holdAndFollowUp(++lastClientId);
+      });
+    },
+
+    /** Queries the final state of every hold, and retries until each query is answered. */
+    async queryAllHolds(): Promise<void> {
+      await Promise.all(createdHolds.map((held) => http.insist(100, () => query(lastClientId, held))));
+    },
+  };
 }
 
 const coverageLabelBySuccessfulOp: Partial<Record<Operation["op"], HoldSituation>> = {

@@ -3,13 +3,13 @@
  * and how to parse the reply.
  */
 
-import { parseBody, parseHold, parseOrder } from "../../../src/client/parse.ts";
+import { parseHold, parseOrder } from "../../../src/client/parse.ts";
 import type { Hold, Order } from "../../../src/client/types.ts";
 import { assert } from "../../../src/lib/assert.ts";
 import type { HoldState, Operation, OrderedLine } from "../../check/history.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import type { OrderRequest } from "../../sim/market/order-requests.ts";
-import { replyPosition } from "../../sim/market/retried-write.ts";
+import { recordRead } from "../../sim/market/reads.ts";
 import {
   jsonRequest,
   linesToHistoryFields,
@@ -26,7 +26,7 @@ export interface PlacedHold {
   readonly reference: string | undefined;
 }
 
-const withoutPrices = (lines: readonly OrderedLine[]): OrderedLine[] =>
+export const withoutPrices = (lines: readonly OrderedLine[] = []): OrderedLine[] =>
   lines.map(({ item, quantity }) => ({ item, quantity }));
 
 /**
@@ -114,18 +114,13 @@ export async function queryHold(
   client: number,
   held: PlacedHold,
 ): Promise<HoldState | undefined> {
-  const { http, schedule, ports } = clients;
-  const start = http.nowNs;
-  const request = { method: "GET", url: `/holds/${held.hold}` };
-  const outcome = await clients.request(schedule.pick(ports), request);
-  if (outcome.kind !== "reply" || outcome.status === 503) return undefined;
-  const { status, body } = outcome;
-  assert(status === 200, () => `the hold ${held.hold}: ${status} ${body}`);
-  const found = parseHold(parseBody(body).data);
-  const state = found.status as HoldState;
-  clients.record({
-    ...{ client, op: "query-hold", start, end: http.nowNs, status, position: replyPosition(outcome) },
-    ...{ hold: held.hold, state, ...historyFieldsFromReply(found, withoutPrices(held.lines)) },
+  const [port, asked] = [
+    clients.schedule.pick(clients.ports),
+    { client, op: "query-hold", hold: held.hold } as const,
+  ];
+  const read = await recordRead(clients, port, `/holds/${held.hold}`, asked, (data) => {
+    const found = parseHold(data);
+    return { state: found.status as HoldState, ...historyFieldsFromReply(found, withoutPrices(held.lines)) };
   });
-  return state;
+  return read?.state;
 }

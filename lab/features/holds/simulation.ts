@@ -1,7 +1,7 @@
 /** In half of the simulated runs, clients place holds. The invariants of holds are checked in every run. */
 import { seededRandom } from "../../../src/lib/random.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
-import { HoldClients, type HoldSituation, situations } from "./clients.ts";
+import { createHoldClients, type HoldSituation, situations } from "./clients.ts";
 import { findHeldUnitsViolation, findHoldJournalViolation } from "./invariants.ts";
 
 const shareOfRunsWithHolds = 0.5;
@@ -20,7 +20,7 @@ export function holdsEveryMs(seed: number): number | undefined {
 export const simulation: Simulation<HoldSituation> = {
   situations,
   join(scene) {
-    const holdClients = new HoldClients(scene);
+    const holdClients = createHoldClients(scene);
     return {
       start() {
         const everyMs = holdsEveryMs(scene.seed);

@@ -9,8 +9,6 @@
 
 import type { ItemDefinition } from "../../../src/market/definition/definition.ts";
 import type { Machine } from "../../sim/machines/machine.ts";
-import type { Clients } from "../../sim/market/clients.ts";
-import type { SimCluster } from "../../sim/market/cluster.ts";
 import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";
 import { epochMs } from "../../sim/modules/clock.ts";
@@ -37,55 +35,43 @@ export const datedItems: readonly ItemDefinition[] = [
   datedItem("Tomorrow", epochMs + dayMs, epochMs + 400 * dayMs),
 ];
 
-export class SaleDateClient {
-  readonly #cluster: SimCluster;
-  readonly #clients: Clients;
+export function startSaleDateClient({ cluster, clients, reached, faults }: SaleDateContext): void {
+  const { schedule, replicas, frontendPorts } = cluster;
   /** The machines of all order replicas so far, removed ones included. */
-  readonly #machines = new Set<Machine>();
-  readonly #reportSituation: SaleDateContext["reached"];
+  const machines = new Set<Machine>();
 
-  constructor({ cluster, clients, reached }: SaleDateContext) {
-    this.#cluster = cluster;
-    this.#clients = clients;
-    this.#reportSituation = reached;
-  }
-
-  start(jumps: boolean): void {
-    this.#clients.repeat(probeIntervalMs, () => void this.#probeSaleDates());
-    if (jumps) this.#clients.repeat(clockJumpIntervalMs, () => this.#shiftLeaderClock());
-  }
-
-  #shiftLeaderClock(): void {
-    const { schedule, replicas } = this.#cluster;
+  function shiftLeaderClock(): void {
     const { machine } = replicas.find(({ leads }) => leads) ?? schedule.pick(replicas);
     const ms = schedule.pick([-365, 365]) * dayMs;
-    this.#reportSituation("a leader's clock was a year off for a while");
+    reached("a leader's clock was a year off for a while");
     machine.shiftWallClock(ms);
     schedule.after(schedule.random() * 4_000, () => machine.shiftWallClock(-ms));
   }
 
-  async #probeSaleDates(): Promise<void> {
-    const { schedule, frontendPorts } = this.#cluster;
+  async function probeSaleDates(): Promise<void> {
     const noteMachines = (): void => {
-      for (const { machine } of this.#cluster.replicas) this.#machines.add(machine);
+      for (const { machine } of replicas) machines.add(machine);
     };
     noteMachines();
     const item = schedule.pick(datedItems);
     const sentAt = schedule.now;
     const request = jsonRequest("POST", "/orders", { name: item.name, quantity: 2 });
-    const outcome = await this.#clients.request(schedule.pick(frontendPorts), request);
+    const outcome = await clients.request(schedule.pick(frontendPorts), request);
     if (outcome.kind !== "reply" || outcome.status >= 429) return;
     noteMachines();
     const isRefusedByDate = outcome.body.includes('"not-on-sale"');
     if (isRefusedByDate === (item !== itemOnSaleNow)) return;
     const wasWrong = ({ wallOffsetMs, wallShiftedAt }: Machine): boolean =>
       Math.abs(wallOffsetMs) > dayMs / 2 || wallShiftedAt >= sentAt;
-    if ([...this.#machines].some(wasWrong)) this.#reportSituation("a wrong clock decided a sale date");
-    else
-      schedule.fail(
-        new Error(
-          `the reply to an order for ${item.name} contradicts the item's sale dates, although all clocks are correct: ${outcome.body}`,
-        ),
-      );
+    const isExcused = [...machines].some(wasWrong);
+    if (isExcused) reached("a wrong clock decided a sale date");
+    schedule.expect(
+      isExcused,
+      () =>
+        `the reply to an order for ${item.name} contradicts the item's sale dates, although all clocks are correct: ${outcome.body}`,
+    );
   }
+
+  clients.repeat(probeIntervalMs, () => void probeSaleDates());
+  if (faults) clients.repeat(clockJumpIntervalMs, () => shiftLeaderClock());
 }

@@ -11,7 +11,7 @@ import type { Simulation, SimulationContext } from "../../sim/market/simulated-f
 import { findSkuViolation } from "../orders/invariants.ts";
 import { findPriceViolation, findSupplyViolation } from "./invariants.ts";
 import { addItemWrite, changeItemWrite } from "./requests.ts";
-import { datedItems, dateSituations, SaleDateClient } from "./sale-dates.ts";
+import { datedItems, dateSituations, startSaleDateClient } from "./sale-dates.ts";
 
 const situations = [
   ...dateSituations,
@@ -36,7 +36,7 @@ export const simulation: Simulation<Situation> = {
   items: (seed) => (hasSaleDates(seed) ? datedItems : []),
   join: (scene) => ({
     start() {
-      if (hasSaleDates(scene.seed)) new SaleDateClient(scene).start(scene.faults);
+      if (hasSaleDates(scene.seed)) startSaleDateClient(scene);
     },
     actions: [
       { rank: 3, chance: 0.05, run: (client) => changeItem(scene, client) },

@@ -12,6 +12,7 @@ import type { Clients } from "../../sim/market/clients.ts";
 import type { OrderRequest } from "../../sim/market/order-requests.ts";
 import { refusalHistoryFields, replyPosition, retryForMs } from "../../sim/market/retried-write.ts";
 import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
+import { okBody, retryMs, untilAnswered } from "../../sim/market/until-answered.ts";
 import { batchRequest, orderWrite, type Write } from "../../sim/market/writes.ts";
 
 export const batchSituations = [
@@ -38,7 +39,6 @@ interface BatchOrder {
 
 /** The delays before a retry. Some are long, so that the market's clock advances in between. */
 const batchRetryDelaysMs = [300, 300, 3_000] as const;
-const positionQueryRetryMs = 300;
 const abandonChance = 0.3;
 const repeatChance = 0.2;
 const reuseKeyChance = 0.2;
@@ -189,15 +189,13 @@ async function fetchAndRecordPosition(
   const { schedule, ports } = clients;
   const { number } = placed;
   clients.record({ ...asked, ...times, end: null, status: null });
-  for (;;) {
-    const outcome = await clients.send(schedule.pick(ports), { method: "GET", url: `/orders/${number}` });
-    if (outcome.kind === "reply" && outcome.status !== 503) {
-      assert(outcome.status === 200, () => `order ${number} of a batch: ${outcome.status}`);
-      const operation = { ...asked, ...placed, ...times, status: 200, position: replyPosition(outcome) };
-      clients.record(operation);
-      clients.answered(operation);
-      return;
-    }
-    await clients.waitToRetry(positionQueryRetryMs);
-  }
+  const reply = await untilAnswered(
+    () => clients.send(schedule.pick(ports), { method: "GET", url: `/orders/${number}` }),
+    () => clients.waitToRetry(retryMs),
+    ({ status }) => status === 503,
+  );
+  okBody(reply, `order ${number} of a batch`);
+  const operation = { ...asked, ...placed, ...times, status: 200, position: replyPosition(reply) };
+  clients.record(operation);
+  clients.answered(operation);
 }

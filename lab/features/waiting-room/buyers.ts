@@ -2,15 +2,17 @@
  * The simulated buyers in one sale's waiting room. Most wait patiently. Others leave, miss their turn, or try to cheat,
  * for example by jumping the queue or by using a ticket twice.
  */
+
+import { assert } from "../../../src/lib/assert.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";
-import type { Checkout } from "./checkout.ts";
+import type { FinishHold } from "./checkout.ts";
 import type { HoldOrOrder, Line, QueuePlace, UnitsRequest } from "./model-recording.ts";
 import type { RegularCustomers } from "./regulars.ts";
 import type { Storefront } from "./storefront.ts";
 
 export interface SaleServices {
   readonly store: Storefront;
-  readonly checkout: Checkout;
+  readonly finishHold: FinishHold;
   readonly regulars: RegularCustomers;
 }
 
@@ -23,99 +25,59 @@ const behaviourProbabilities = { oversized: 0.3, swap: 0.4, cancel: 0.3, list: 0
 /** After this many refusals an admitted buyer gives up. */
 const purchaseAttemptsMax = 3;
 
-export class Buyer {
-  readonly #services: SaleServices;
-  readonly #storefront: Storefront;
-  readonly #sale: string;
-  readonly #customer: string;
+/**
+ * Queues for the sale, and tries to buy once admitted. Resolves to the last queue ticket that the waiting room gave
+ * this buyer. `earlier` is the buyer's queue ticket from an earlier sale.
+ */
+export async function queueAndBuy(
+  { store, finishHold, regulars }: SaleServices,
+  sale: string,
+  customer: string,
+  earlier: string | undefined,
+): Promise<string> {
+  const { clients } = store;
+  const { schedule, http } = clients;
   /** All tickets that the buyer has collected. */
-  readonly #tickets: string[] = [];
+  const tickets: string[] = [];
 
-  constructor(shop: SaleServices, sale: string, customer: string) {
-    this.#services = shop;
-    this.#storefront = shop.store;
-    this.#sale = sale;
-    this.#customer = customer;
-  }
-
-  /**
-   * Queues for the sale, and tries to buy once admitted. Resolves to the last queue ticket that the waiting room gave
-   * this buyer. `earlier` is the buyer's queue ticket from an earlier sale.
-   */
-  async queueAndBuy(earlier: string | undefined): Promise<string> {
-    const { clients } = this.#storefront;
-    const temper = clients.schedule.pick(behaviours);
-    if (earlier !== undefined) await this.#tryToTakeUnit({ ticket: earlier });
-    let place = await this.#pollQueue(earlier);
-    if (temper === "greedy") await Promise.all(clients.ports.map((port) => this.#pollQueue(undefined, port)));
-    place = await this.#awaitTurn(place, temper);
-    if (temper === "sleeps" && place.status === "admitted") {
-      await this.#storefront.waitRandomTime(1_200 * admissionSeconds, 900 * admissionSeconds);
-      await this.#tryToTakeUnit({ ticket: place.ticket });
-      place = await this.#awaitTurn(await this.#pollQueue(place.ticket), temper);
-    }
-    if (place.status === "sold-out" && clients.schedule.chance(behaviourProbabilities.list)) {
-      const offer = await this.#services.regulars.joinWaitingList(this.#customer, this.#drawLine());
-      if (offer !== undefined) this.#startCheckout(offer);
-    }
-    if (place.status !== "admitted" || temper === "leaves") return place.ticket;
-    await this.#buy(place.ticket);
-    if (temper !== "greedy") return place.ticket;
-    await this.#tryToTakeUnit({ ticket: place.ticket });
-    if (clients.isStopped) return place.ticket;
-    const again = await this.#awaitTurn(await this.#pollQueue(undefined), "patient");
-    if (again.status !== "admitted") return again.ticket;
-    // Try to buy a second time with an old queue ticket from before the purchase. The sale has admitted that ticket's
-    // rank too, but the attempt must fail.
-    await this.#tryToTakeUnit({ ticket: this.#tickets[Math.floor(this.#tickets.length / 3)] });
-    await this.#tryToTakeUnit({ ticket: again.ticket });
-    return again.ticket;
-  }
-
-  async #awaitTurn(first: QueuePlace, temper: (typeof behaviours)[number]): Promise<QueuePlace> {
-    const { http, schedule } = this.#storefront.clients;
+  async function awaitTurn(first: QueuePlace, temper: (typeof behaviours)[number]): Promise<QueuePlace> {
     let place = first;
     while (place.status === "waiting" || place.status === "missed") {
       if (temper === "leaves" && schedule.chance(0.3)) break;
-      if (temper === "greedy" && schedule.chance(0.3)) await this.#jumpQueue(place.ticket);
+      if (temper === "greedy" && schedule.chance(0.3)) await jumpQueue(place.ticket);
       await http.wait(1_000 * place.retryIn);
-      place = await this.#pollQueue(place.ticket);
+      place = await pollQueue(place.ticket);
     }
     return place;
   }
 
-  async #jumpQueue(ticket: string): Promise<void> {
-    const { schedule } = this.#storefront.clients;
+  async function jumpQueue(ticket: string): Promise<void> {
     await schedule.pick([
-      () => this.#pollQueue(undefined),
-      () => this.#tryToTakeUnit({ ticket }),
-      () => this.#tryToTakeUnit({}),
+      () => pollQueue(undefined),
+      () => tryToTakeUnit({ ticket }),
+      () => tryToTakeUnit({}),
     ])();
   }
 
-  async #buy(ticket: string): Promise<void> {
-    const store = this.#storefront;
-    const { schedule } = store.clients;
+  async function buy(ticket: string): Promise<void> {
     await store.waitRandomTime(600);
     if (schedule.chance(behaviourProbabilities.oversized))
-      await this.#tryToTakeUnit(
+      await tryToTakeUnit(
         schedule.pick([
           { ticket, lines: [{ name: "Pin", quantity: 50 }] },
-          { ticket, lines: [{ ...this.#drawLine(), quantity: 2 }] },
+          { ticket, lines: [{ ...drawLine(), quantity: 2 }] },
           { ticket, customer: "friend" },
         ]),
       );
-    for (let i = 0; i < purchaseAttemptsMax; i++) if (await this.#tryToTakeUnit({ ticket })) return;
+    for (let i = 0; i < purchaseAttemptsMax; i++) if (await tryToTakeUnit({ ticket })) return;
   }
 
   /**
    * Tries to get a unit in one of three ways: by an order, by a hold, or by holding socks (which need no ticket) and
    * then changing that hold to the wanted item. Resolves to whether it succeeded.
    */
-  async #tryToTakeUnit(given: Partial<UnitsRequest>): Promise<boolean> {
-    const store = this.#storefront;
-    const { schedule } = store.clients;
-    const claim = { customer: this.#customer, lines: [this.#drawLine()], ...given };
+  async function tryToTakeUnit(given: Partial<UnitsRequest>): Promise<boolean> {
+    const claim = { customer, lines: [drawLine()], ...given };
     const how = schedule.pick(["order", "hold", "hold", "change"]);
     const socks = { customer: claim.customer, lines: [{ name: "Sock", quantity: 1 }] };
     let { data } = await store.orderOrHold(
@@ -125,38 +87,59 @@ export class Buyer {
     if (data !== undefined && how === "change") ({ data } = await store.changeHold(data, claim));
     if (data === undefined) return false;
     if (how === "hold" && schedule.chance(behaviourProbabilities.swap))
-      data = (await store.changeHold(data, { ticket: claim.ticket, lines: [this.#drawLine()] })).data ?? data;
-    this.#startCheckout(data);
+      data = (await store.changeHold(data, { ticket: claim.ticket, lines: [drawLine()] })).data ?? data;
+    startCheckout(data);
     return true;
   }
 
-  #startCheckout(purchase: HoldOrOrder): void {
-    const { store, checkout } = this.#services;
+  function startCheckout(purchase: HoldOrOrder): void {
     void store.runClient("checkout", async () => {
-      const order = purchase.status === "filled" ? purchase : await checkout.finishHold(purchase);
-      if (order !== undefined && store.clients.schedule.chance(behaviourProbabilities.cancel))
+      const order = purchase.status === "filled" ? purchase : await finishHold(purchase);
+      if (order !== undefined && schedule.chance(behaviourProbabilities.cancel))
         await store.cancelLater(order);
     });
   }
 
-  #drawLine(): Line {
-    return { name: this.#storefront.clients.schedule.pick(wantedItems), quantity: 1 };
+  function drawLine(): Line {
+    return { name: schedule.pick(wantedItems), quantity: 1 };
   }
 
-  async #pollQueue(ticket: string | undefined, port?: number): Promise<QueuePlace> {
-    const body = { customer: this.#customer, ticket };
-    const request = jsonRequest("POST", `/sales/${this.#sale}/queue`, body);
-    const call = await this.#storefront.sendUntilAnswered(
-      "queue",
-      { sale: this.#sale, ...body },
-      request,
-      port,
+  async function pollQueue(ticket: string | undefined, port?: number): Promise<QueuePlace> {
+    const body = { customer, ticket };
+    const request = jsonRequest("POST", `/sales/${sale}/queue`, body);
+    const call = await store.sendUntilAnswered("queue", { sale, ...body }, request, port);
+    assert(
+      call.data !== undefined,
+      () => `the queue refused to give the buyer a ticket: ${JSON.stringify(call)}`,
     );
-    if (call.data === undefined)
-      throw new Error(
-        `expected the sale's queue to give the buyer a ticket, but the request was refused: ${JSON.stringify(call)}`,
-      );
-    if (!this.#tickets.includes(call.data.ticket)) this.#tickets.push(call.data.ticket);
+    if (!tickets.includes(call.data.ticket)) tickets.push(call.data.ticket);
     return call.data;
   }
+
+  const temper = schedule.pick(behaviours);
+  if (earlier !== undefined) await tryToTakeUnit({ ticket: earlier });
+  let place = await pollQueue(earlier);
+  if (temper === "greedy") await Promise.all(clients.ports.map((port) => pollQueue(undefined, port)));
+  place = await awaitTurn(place, temper);
+  if (temper === "sleeps" && place.status === "admitted") {
+    await store.waitRandomTime(1_200 * admissionSeconds, 900 * admissionSeconds);
+    await tryToTakeUnit({ ticket: place.ticket });
+    place = await awaitTurn(await pollQueue(place.ticket), temper);
+  }
+  if (place.status === "sold-out" && schedule.chance(behaviourProbabilities.list)) {
+    const offer = await regulars.joinWaitingList(customer, drawLine());
+    if (offer !== undefined) startCheckout(offer);
+  }
+  if (place.status !== "admitted" || temper === "leaves") return place.ticket;
+  await buy(place.ticket);
+  if (temper !== "greedy") return place.ticket;
+  await tryToTakeUnit({ ticket: place.ticket });
+  if (clients.isStopped) return place.ticket;
+  const again = await awaitTurn(await pollQueue(undefined), "patient");
+  if (again.status !== "admitted") return again.ticket;
+  // Try to buy a second time with an old queue ticket from before the purchase. The sale has admitted that ticket's
+  // rank too, but the attempt must fail.
+  await tryToTakeUnit({ ticket: tickets[Math.floor(tickets.length / 3)] });
+  await tryToTakeUnit({ ticket: again.ticket });
+  return again.ticket;
 }

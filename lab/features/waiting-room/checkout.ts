@@ -29,22 +29,69 @@ const chances = {
   otherValues: 0.3,
 } as const;
 
-export class Checkout {
-  readonly #storefront: Storefront;
-  readonly #context: Pick<SimulationContext<never>, "cluster" | "nemesis">;
+export type FinishHold = ReturnType<typeof createCheckout>;
 
-  constructor(store: Storefront, scene: Pick<SimulationContext<never>, "cluster" | "nemesis">) {
-    this.#storefront = store;
-    this.#context = scene;
+export function createCheckout(
+  store: Storefront,
+  { cluster, nemesis }: Pick<SimulationContext<never>, "cluster" | "nemesis">,
+) {
+  const { schedule, ports } = store.clients;
+
+  /**
+   * Simulates the payment provider: sends the callback for `payment`, and sometimes repeats it. Some of the repeats are
+   * altered with the fields in `otherValues`.
+   */
+  async function pay(
+    payment: PaymentCallback,
+    otherValues: Partial<PaymentCallback>,
+  ): Promise<HoldOrOrder | undefined> {
+    const delayMs = schedule.pick(paymentDelaysMs);
+    await store.waitRandomTime(delayMs);
+    const port = schedule.pick(ports);
+    const isStalled = delayMs > endedHoldRetentionMs && ports.length > 1 && schedule.chance(chances.stall);
+    if (isStalled) stallFrontend(port);
+    const first = sendPaymentCallback(payment, port);
+    if (isStalled) await sendPaymentCallback(payment, schedule.pick(ports.filter((other) => other !== port)));
+    const repeat = async (): Promise<unknown> => {
+      await store.waitRandomTime(schedule.pick([5, 500, 2 * endedHoldRetentionMs]));
+      const repeated = schedule.chance(chances.otherValues) ? { ...payment, ...otherValues } : payment;
+      return sendPaymentCallback(repeated, schedule.pick(ports));
+    };
+    await Promise.all(Array.from({ length: schedule.between(0, 2) }, repeat));
+    return first;
+  }
+
+  /**
+   * Provokes a race between two payment callbacks for one hold. It cuts the link between the front-end at `port` and
+   * the leader, while that front-end looks the hold up in a follower's journal. Before the front-end's command arrives,
+   * the market settles the hold for the other callback, and drops it from memory again.
+   */
+  function stallFrontend(port: number): void {
+    const { network, replicas } = cluster;
+    nemesis.later(journalSearchStartMs, () => {
+      for (const { leads, machine } of replicas) if (leads) network.cut(network.machineAt(port), machine);
+      nemesis.later(1.5 * endedHoldRetentionMs, () => network.heal());
+    });
+  }
+
+  async function sendPaymentCallback(
+    payment: PaymentCallback,
+    port: number,
+  ): Promise<HoldOrOrder | undefined> {
+    const { hold, ...body } = payment;
+    const request = jsonRequest("POST", `/holds/${hold}/confirm`, { ...body, ifExpired: "retake" });
+    return (await store.sendUntilAnswered("pay", payment, request, port)).data;
   }
 
   /**
    * Randomly releases the hold, pays for it, does both, or abandons it. Resolves to the resulting order, if there is
    * one.
    */
-  async finishHold({ id: hold, version, totalMinor }: HoldOrOrder): Promise<HoldOrOrder | undefined> {
-    const store = this.#storefront;
-    const { schedule } = store.clients;
+  return async function finishHold({
+    id: hold,
+    version,
+    totalMinor,
+  }: HoldOrOrder): Promise<HoldOrOrder | undefined> {
     if (schedule.chance(chances.release)) {
       await store.waitRandomTime(800);
       await store.withCacheProbes(() =>
@@ -62,59 +109,12 @@ export class Checkout {
       });
     const orders = await Promise.all(
       payments.map((each) =>
-        this.#pay(
+        pay(
           { ...each, reference: store.newName("payment") },
           each === right ? { totalMinor: totalMinor + 1 } : right,
         ),
       ),
     );
     return orders.find(Boolean);
-  }
-
-  /**
-   * Simulates the payment provider: sends the callback for `payment`, and sometimes repeats it. Some of the repeats are
-   * altered with the fields in `otherValues`.
-   */
-  async #pay(
-    payment: PaymentCallback,
-    otherValues: Partial<PaymentCallback>,
-  ): Promise<HoldOrOrder | undefined> {
-    const store = this.#storefront;
-    const { schedule, ports } = store.clients;
-    const delayMs = schedule.pick(paymentDelaysMs);
-    await store.waitRandomTime(delayMs);
-    const port = schedule.pick(ports);
-    const isStalled = delayMs > endedHoldRetentionMs && ports.length > 1 && schedule.chance(chances.stall);
-    if (isStalled) this.#stallFrontend(port);
-    const first = this.#sendPaymentCallback(payment, port);
-    if (isStalled)
-      await this.#sendPaymentCallback(payment, schedule.pick(ports.filter((other) => other !== port)));
-    const repeat = async (): Promise<unknown> => {
-      await store.waitRandomTime(schedule.pick([5, 500, 2 * endedHoldRetentionMs]));
-      const repeated = schedule.chance(chances.otherValues) ? { ...payment, ...otherValues } : payment;
-      return this.#sendPaymentCallback(repeated, schedule.pick(ports));
-    };
-    await Promise.all(Array.from({ length: schedule.between(0, 2) }, repeat));
-    return first;
-  }
-
-  /**
-   * Provokes a race between two payment callbacks for one hold. It cuts the link between the front-end at `port` and
-   * the leader, while that front-end looks the hold up in a follower's journal. Before the front-end's command arrives,
-   * the market settles the hold for the other callback, and drops it from memory again.
-   */
-  #stallFrontend(port: number): void {
-    const { cluster, nemesis } = this.#context;
-    const { network, replicas } = cluster;
-    nemesis.later(journalSearchStartMs, () => {
-      for (const { leads, machine } of replicas) if (leads) network.cut(network.machineAt(port), machine);
-      nemesis.later(1.5 * endedHoldRetentionMs, () => network.heal());
-    });
-  }
-
-  async #sendPaymentCallback(payment: PaymentCallback, port: number): Promise<HoldOrOrder | undefined> {
-    const { hold, ...body } = payment;
-    const request = jsonRequest("POST", `/holds/${hold}/confirm`, { ...body, ifExpired: "retake" });
-    return (await this.#storefront.sendUntilAnswered("pay", payment, request, port)).data;
-  }
+  };
 }

@@ -4,7 +4,7 @@
  */
 
 import { jsonRequest } from "../../sim/market/writes.ts";
-import type { Checkout } from "./checkout.ts";
+import type { FinishHold } from "./checkout.ts";
 import { unitsNeededPerItem } from "./model-goods.ts";
 import type { HoldOrOrder, Line } from "./model-recording.ts";
 import type { Storefront } from "./storefront.ts";
@@ -27,35 +27,13 @@ const holdDurations = [1, 2] as const;
 const waitingListPollCount = 3;
 const writeOffChance = 0.15;
 
-export class RegularCustomers {
-  readonly #storefront: Storefront;
-  readonly #checkout: Checkout;
+export type RegularCustomers = ReturnType<typeof createRegularCustomers>;
 
-  constructor(store: Storefront, checkout: Checkout) {
-    this.#storefront = store;
-    this.#checkout = checkout;
-  }
-
-  /**
-   * Lets a random customer order or hold the item `name`, or join its waiting list. The resulting order is cancelled
-   * later, so that the units return to the stock.
-   */
-  async shopOnce(name: string = this.#storefront.clients.schedule.pick(wantedItems)): Promise<void> {
-    const store = this.#storefront;
-    const { schedule } = store.clients;
-    const customer = schedule.pick(customers);
-    const line = { name, quantity: schedule.pick([1, 1, 2]) };
-    const expiresIn = schedule.pick([undefined, ...holdDurations]);
-    const { data } = await store.orderOrHold({ customer, lines: [line] }, expiresIn);
-    const got = data ?? (await this.joinWaitingList(customer, line));
-    if (got !== undefined && schedule.chance(writeOffChance)) return this.#writeOff(got);
-    const order = got?.status === "active" ? await this.#checkout.finishHold(got) : data;
-    return order && store.cancelLater(order);
-  }
+export function createRegularCustomers(store: Storefront, finishHold: FinishHold) {
+  const { schedule } = store.clients;
 
   /** Writes off the units of a hold or an order as broken. The shop replaces them later, so that the goods do not run out. */
-  async #writeOff({ id, number, lines }: HoldOrOrder): Promise<void> {
-    const store = this.#storefront;
+  async function writeOff({ id, number, lines }: HoldOrOrder): Promise<void> {
     const body = { restock: false };
     const { error } = await (number === undefined
       ? store.sendUntilAnswered("other", {}, jsonRequest("DELETE", `/holds/${id}`, body))
@@ -74,9 +52,7 @@ export class RegularCustomers {
    * Joins the item's waiting list, and resolves to the offer if one comes soon. Otherwise the customer leaves the list,
    * or abandons the entry.
    */
-  async joinWaitingList(customer: string, line: Line): Promise<HoldOrOrder | undefined> {
-    const store = this.#storefront;
-    const { schedule } = store.clients;
+  async function joinWaitingList(customer: string, line: Line): Promise<HoldOrOrder | undefined> {
     const asked = { ...line, customer };
     const body = { ...asked, expiresIn: schedule.pick(holdDurations) };
     const { data: entry } = await store.sendUntilAnswered(
@@ -94,4 +70,23 @@ export class RegularCustomers {
     if (schedule.chance(0.3)) await store.sendUntilAnswered("other", {}, jsonRequest("DELETE", url, {}));
     return undefined;
   }
+
+  return {
+    joinWaitingList,
+
+    /**
+     * Lets a random customer order or hold the item `name`, or join its waiting list. The resulting order is cancelled
+     * later, so that the units return to the stock.
+     */
+    async shopOnce(name: string = store.clients.schedule.pick(wantedItems)): Promise<void> {
+      const customer = schedule.pick(customers);
+      const line = { name, quantity: schedule.pick([1, 1, 2]) };
+      const expiresIn = schedule.pick([undefined, ...holdDurations]);
+      const { data } = await store.orderOrHold({ customer, lines: [line] }, expiresIn);
+      const got = data ?? (await joinWaitingList(customer, line));
+      if (got !== undefined && schedule.chance(writeOffChance)) return writeOff(got);
+      const order = got?.status === "active" ? await finishHold(got) : data;
+      return order && store.cancelLater(order);
+    },
+  };
 }

@@ -20,7 +20,7 @@ import { seedUsesApiKeys } from "../access/simulation.ts";
 import { holdsEveryMs } from "../holds/simulation.ts";
 import { hasLinkedItems } from "../items/locations/simulation.ts";
 import { hasSaleDates } from "../items/simulation.ts";
-import { Checkout, endedHoldTicks } from "./checkout.ts";
+import { createCheckout, endedHoldTicks } from "./checkout.ts";
 import { AdmissionChecker, admissionSituations } from "./model-admission.ts";
 import { scarceItems } from "./model-goods.ts";
 import { LowStockItemsModel, replayRecording } from "./model-market.ts";
@@ -30,8 +30,8 @@ import { createQueueChecker, queueSituations } from "./model-queue.ts";
 import { createReadChecker } from "./model-reads.ts";
 import type { LoggedCommand, Recording } from "./model-recording.ts";
 import { scarceOrdersAsOperations } from "./order-operations.ts";
-import { RegularCustomers } from "./regulars.ts";
-import { Seller } from "./seller.ts";
+import { createRegularCustomers } from "./regulars.ts";
+import { createSeller } from "./seller.ts";
 import { operatorToken, Storefront } from "./storefront.ts";
 
 const situations = [
@@ -99,95 +99,89 @@ export const simulation: Simulation<Situation> = {
   frontendSettings: (seed) => (sellsScarceGoods(seed) ? { localToken: operatorToken } : {}),
   rules: (seed) =>
     sellsScarceGoods(seed) ? { endedHoldTicks, ...(isCrowded(seed) && crowdedQueueSettings) } : {},
-  join: (scene) => (sellsScarceGoods(scene.seed) ? new ScarceGoodsParticipant(scene) : {}),
+  join: (scene) => (sellsScarceGoods(scene.seed) ? joinWithScarceGoods(scene) : {}),
 };
 
-class ScarceGoodsParticipant implements Participant {
-  readonly ownItems = Object.keys(scarceItems);
-  readonly slowsShoppers = 5;
-  readonly #context: SimulationContext<Situation>;
-  readonly #storefront: Storefront;
-  readonly #log: LoggedCommand[] = [];
-  #hadTrueClocks = true;
-
-  constructor(scene: SimulationContext<Situation>) {
-    this.#context = scene;
-    this.#storefront = new Storefront(scene.clients);
-    watchEntries((commands, first, time) => {
-      const { schedule, replicas } = scene.cluster;
-      this.#hadTrueClocks &&= replicas.every(({ machine }) => machine.wallShiftedAt < 0);
-      for (const command of commands.slice(this.#log.length + 1 - first)) {
-        const logged = {
-          position: this.#log.length + 1,
-          atMs: schedule.now,
-          time,
-          isTick: command.kind === "tick",
-        };
-        this.#log.push(command.kind === "admit" ? { ...logged, thresholds: command.steps } : logged);
-        if (command.kind === "settle-hold" && command.recorded > 0)
-          scene.reached("a payment's hold was read from the journal");
-      }
-    });
-  }
-
-  start(): void {
-    const store = this.#storefront;
-    const { clients } = store;
-    const { schedule, ports } = clients;
-    const checkout = new Checkout(store, this.#context);
-    const regulars = new RegularCustomers(store, checkout);
-    const seller = new Seller({ store, checkout, regulars });
-    const repeat = (name: "regular" | "terms", act: () => Promise<void>): void =>
-      clients.repeat(intervalsMs[name], () => {
-        if (!clients.isBusy && store.runningClients.size < runningClientsMax) void store.runClient(name, act);
-      });
-    void store.runClient("seller", async () => {
-      await seller.runSales();
-      // Give the market time to make all waiting-list offers that the stock allows.
-      await clients.http.wait(1_000 * offerWithinTicks);
-    });
-    repeat("regular", () => regulars.shopOnce());
-    repeat("terms", () => seller.makeRandomChange());
-    clients.repeat(
-      intervalsMs.read,
-      () => void store.read(schedule.pick(Object.keys(scarceItems)), schedule.pick(ports)),
-    );
-    this.#correctClocks();
-  }
-
-  unfinished(): string | undefined {
-    const { runningClients: running } = this.#storefront;
-    return running.size === 0 ? undefined : `still busy: ${[...running].join(", ")}`;
-  }
-
-  async readEverything(): Promise<void> {
-    const { cluster, clients, reached } = this.#context;
-    const log = [...this.#log];
-    const feed = await this.#storefront.readFeed();
-    const recording: Recording = {
-      names: cluster.wholeDefinition.items.map(({ name }) => name),
-      ...{ calls: this.#storefront.calls, log, hadTrueClocks: this.#hadTrueClocks },
-      feed: feed.filter(({ position }) => position <= log.length),
-    };
-    const market = new LowStockItemsModel();
-    replayRecording(recording, market, [
-      new AdmissionChecker(market, recording, reached),
-      new OfferChecker(market, recording, reached),
-      new PaymentChecker(market, recording, reached),
-      createQueueChecker(market, recording, reached),
-      createReadChecker(market, recording),
-    ]);
-    for (const operation of scarceOrdersAsOperations(recording)) clients.record(operation);
-  }
+function joinWithScarceGoods(scene: SimulationContext<Situation>): Participant {
+  const { cluster, clients, reached } = scene;
+  const { schedule, ports } = clients;
+  const { replicas } = cluster;
+  const store = new Storefront(clients);
+  const loggedCommands: LoggedCommand[] = [];
+  let hadTrueClocks = true;
+  watchEntries((commands, first, time) => {
+    hadTrueClocks &&= replicas.every(({ machine }) => machine.wallShiftedAt < 0);
+    for (const command of commands.slice(loggedCommands.length + 1 - first)) {
+      const logged = {
+        position: loggedCommands.length + 1,
+        atMs: schedule.now,
+        time,
+        isTick: command.kind === "tick",
+      };
+      loggedCommands.push(command.kind === "admit" ? { ...logged, thresholds: command.steps } : logged);
+      if (command.kind === "settle-hold" && command.recorded > 0)
+        reached("a payment's hold was read from the journal");
+    }
+  });
 
   /**
    * Periodically resets the replicas' wall clocks. Injected faults leave clocks wrong by days, and a sale would not
    * open under a leader with such a clock.
    */
-  #correctClocks(): void {
-    const { schedule, replicas } = this.#context.cluster;
+  function correctClocks(): void {
     for (const { machine } of replicas)
       if (machine.wallOffsetMs !== 0) machine.shiftWallClock(-machine.wallOffsetMs);
-    schedule.after(intervalsMs.clocks, () => this.#correctClocks());
+    schedule.after(intervalsMs.clocks, () => correctClocks());
   }
+
+  return {
+    ownItems: Object.keys(scarceItems),
+    slowsShoppers: 5,
+    start(): void {
+      const finishHold = createCheckout(store, scene);
+      const regulars = createRegularCustomers(store, finishHold);
+      const seller = createSeller({ store, finishHold, regulars });
+      const repeat = (name: "regular" | "terms", act: () => Promise<void>): void =>
+        clients.repeat(intervalsMs[name], () => {
+          if (!clients.isBusy && store.runningClients.size < runningClientsMax)
+            void store.runClient(name, act);
+        });
+      void store.runClient("seller", async () => {
+        await seller.runSales();
+        // Give the market time to make all waiting-list offers that the stock allows.
+        await clients.http.wait(1_000 * offerWithinTicks);
+      });
+      repeat("regular", () => regulars.shopOnce());
+      repeat("terms", () => seller.makeRandomChange());
+      clients.repeat(
+        intervalsMs.read,
+        () => void store.read(schedule.pick(Object.keys(scarceItems)), schedule.pick(ports)),
+      );
+      correctClocks();
+    },
+
+    unfinished(): string | undefined {
+      const { runningClients: running } = store;
+      return running.size === 0 ? undefined : `still busy: ${[...running].join(", ")}`;
+    },
+
+    async readEverything(): Promise<void> {
+      const log = [...loggedCommands];
+      const feed = await store.readFeed();
+      const recording: Recording = {
+        names: cluster.wholeDefinition.items.map(({ name }) => name),
+        ...{ calls: store.calls, log, hadTrueClocks },
+        feed: feed.filter(({ position }) => position <= log.length),
+      };
+      const market = new LowStockItemsModel();
+      replayRecording(recording, market, [
+        new AdmissionChecker(market, recording, reached),
+        new OfferChecker(market, recording, reached),
+        new PaymentChecker(market, recording, reached),
+        createQueueChecker(market, recording, reached),
+        createReadChecker(market, recording),
+      ]);
+      for (const operation of scarceOrdersAsOperations(recording)) clients.record(operation);
+    },
+  };
 }

@@ -5,6 +5,7 @@
 import { assert } from "../../../src/lib/assert.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import { sendGet } from "../../sim/market/reads.ts";
+import { okBody, readFeed, retryMs, untilAnswered } from "../../sim/market/until-answered.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import type { Reply } from "../../sim/world/http-client.ts";
@@ -13,7 +14,6 @@ import type { Call, CallOf, FeedChange, HoldOrOrder, RequestKinds, UnitsRequest 
 /** The operator's token, as `bazaar` subcommands send it. Other clients need no credentials in these runs. */
 export const operatorToken = "the-sellers-token";
 
-const retryMs = 300;
 /**
  * At the end of a run, retries back off up to this delay. While no ended hold is in memory, a late payment's search of
  * the journal is valid for `endedHoldTicks` commands: 86,400 in a real market, but 1 here. Without a back-off, a
@@ -82,13 +82,19 @@ export class Storefront {
     const key = request.method === "GET" || kind === "queue" ? undefined : clients.newIdempotencyKey();
     const start = schedule.now;
     let delayMs = retryMs;
-    for (let to = port ?? schedule.pick(ports); ; to = schedule.pick(ports)) {
-      const outcome = await clients.send(to, request, key);
-      if (outcome.kind === "reply" && ![429, 503, 504].includes(outcome.status))
-        return this.#record(kind, asked, start, outcome);
-      await clients.waitToRetry(schedule.random() * delayMs);
-      if (clients.isStopped) delayMs = Math.min(2 * delayMs, retryMsMax);
-    }
+    const reply = await untilAnswered(
+      (attempt) => clients.send((attempt === 1 && port) || schedule.pick(ports), request, key),
+      async () => {
+        await clients.waitToRetry(schedule.random() * delayMs);
+        if (clients.isStopped) delayMs = Math.min(2 * delayMs, retryMsMax);
+      },
+    );
+    return this.#record(kind, asked, start, reply);
+  }
+
+  /** Sends a request whose answer the models do not need. */
+  change(method: string, url: string, body: object = {}): Promise<CallOf<"other">> {
+    return this.sendUntilAnswered("other", {}, jsonRequest(method, url, body));
   }
 
   /** Places an order for the lines or, if `expiresIn` is given, a hold that lasts that many seconds. */
@@ -150,24 +156,12 @@ export class Storefront {
     if (reply !== undefined) this.#record("read", { name }, start, reply);
   }
 
-  async readFeed(): Promise<readonly FeedChange[]> {
+  readFeed(): Promise<readonly FeedChange[]> {
     const { clients } = this;
-    const feed: FeedChange[] = [];
-    for (let after = "0"; ; ) {
-      const reply = await sendGet(
-        clients,
-        clients.schedule.pick(clients.ports),
-        `/changes?after=${after}&limit=1000`,
-      );
-      if (reply === undefined) {
-        await this.waitRandomTime(retryMs);
-        continue;
-      }
-      const { data, next }: { data: FeedChange[]; next: string } = JSON.parse(reply.body);
-      if (data.length === 0) return feed;
-      feed.push(...data);
-      after = next;
-    }
+    return readFeed(async (url) => {
+      const send = () => clients.request(clients.schedule.pick(clients.ports), { method: "GET", url });
+      return okBody<FeedChange[]>(await untilAnswered(send, () => this.waitRandomTime(retryMs)), url);
+    });
   }
 
   #record<Kind extends keyof RequestKinds>(

@@ -26,80 +26,81 @@ const silenceChance = 0.02;
 
 type Answer = readonly [status: number, headers?: readonly string[]];
 
-export class Receiver {
-  readonly acceptedMs = new Map<string, number>();
-  readonly received = new Set<string>();
+export type Receiver = ReturnType<typeof createReceiver>;
+
+export function createReceiver(
+  { cluster, clients, reached }: SimulationContext<WebhookSituation>,
+  port: number,
+) {
+  const { schedule, http } = clients;
+  const origin = `http://simulated:${port}`;
+  cluster.network.ports.set(port, http.machine);
+  const acceptedMs = new Map<string, number>();
+  const received = new Set<string>();
   /** The changes that it never accepts. */
-  readonly refused = new Set<string>();
+  const refused = new Set<string>();
   /** The URLs from which the webhook has moved away. They still answer, but what they accept is lost. */
-  readonly formerUrls = new Set<string>();
-  readonly origin: string;
-  readonly #context: SimulationContext<WebhookSituation>;
-  readonly #port: number;
-  #condition: (typeof conditions)[number] = "healthy";
-  #server: Server | undefined;
+  const formerUrls = new Set<string>();
+  let condition: (typeof conditions)[number] = "healthy";
+  let server: Server | undefined;
 
-  constructor(context: SimulationContext<WebhookSituation>, port: number) {
-    this.#context = context;
-    this.#port = port;
-    this.origin = `http://simulated:${port}`;
-    context.cluster.network.ports.set(port, context.clients.http.machine);
-  }
-
-  /** Resolves when the receiver has become healthy for good. */
-  async run(): Promise<void> {
-    const { clients, reached } = this.#context;
-    const { schedule, http } = clients;
-    await http.wait(0);
-    while (!clients.isStopped) {
-      this.#condition = schedule.pick(conditions);
-      schedule.trace(() => `== the receiver at ${this.#port} is ${this.#condition}`);
-      if (this.#condition === "absent") {
-        reached("a webhook's receiver was absent");
-        this.#server?.close();
-        this.#server = undefined;
-      } else this.#listen();
-      await http.wait(schedule.random() * conditionMsMax);
-    }
-    this.#condition = "healthy";
-    this.#listen();
-  }
-
-  #listen(): void {
-    const { schedule, http } = this.#context.clients;
-    this.#server ??= new Server((request, response) => {
+  function listen(): void {
+    server ??= new Server((request, response) => {
       request.on("data", (body: Buffer) => {
         const { id }: FeedChange = JSON.parse(body.toString()).data;
-        const delayMs = schedule.random() * answerMsMax[this.#condition === "slow" ? "slow" : "usual"];
+        const delayMs = schedule.random() * answerMsMax[condition === "slow" ? "slow" : "usual"];
         schedule.runOn(http.machine, delayMs, "timer", () => {
-          const url = this.origin + request.url;
-          const answer = this.#answer(url, id);
+          const url = origin + request.url;
+          const answer = chooseAnswer(url, id);
           schedule.trace(() => `${url} answers ${id}: ${answer ?? "never"}`);
-          if (answer === undefined) this.#context.reached("a webhook's request got no answer");
+          if (answer === undefined) reached("a webhook's request got no answer");
           else response.writeHead(...answer).end();
         });
       });
-    }).listen({ port: this.#port });
+    }).listen({ port });
   }
 
-  #answer(url: string, id: string): Answer | undefined {
-    const { clients, reached } = this.#context;
-    const { schedule } = clients;
-    const mayRefuse = !this.acceptedMs.has(id) && this.refused.size < refusedChangesMax;
-    if (mayRefuse && schedule.chance(refusalChance)) this.refused.add(id);
-    if (this.refused.has(id)) return [422];
-    if (this.#condition === "overloaded") {
+  function chooseAnswer(url: string, id: string): Answer | undefined {
+    const mayRefuse = !acceptedMs.has(id) && refused.size < refusedChangesMax;
+    if (mayRefuse && schedule.chance(refusalChance)) refused.add(id);
+    if (refused.has(id)) return [422];
+    if (condition === "overloaded") {
       reached("a webhook's receiver answered 429");
       return [429, schedule.pick([[], ["retry-after", "2"]])];
     }
-    if (this.#condition === "unreliable") {
+    if (condition === "unreliable") {
       if (schedule.chance(silenceChance)) return undefined;
       // Only the operator's retry can end the long pause within a run.
       if (schedule.chance(0.4)) return [500, schedule.chance(0.1) ? ["retry-after", "3600"] : []];
     }
-    if (this.acceptedMs.has(id)) reached("a change was accepted twice");
-    else this.acceptedMs.set(id, schedule.now);
-    if (!this.formerUrls.has(url)) this.received.add(id);
+    if (acceptedMs.has(id)) reached("a change was accepted twice");
+    else acceptedMs.set(id, schedule.now);
+    if (!formerUrls.has(url)) received.add(id);
     return [204];
   }
+
+  return {
+    origin,
+    formerUrls,
+    refused,
+    received,
+    acceptedMs,
+
+    /** Resolves when the receiver has become healthy for good. */
+    async run(): Promise<void> {
+      await http.wait(0);
+      while (!clients.isStopped) {
+        condition = schedule.pick(conditions);
+        schedule.trace(() => `== the receiver at ${port} is ${condition}`);
+        if (condition === "absent") {
+          reached("a webhook's receiver was absent");
+          server?.close();
+          server = undefined;
+        } else listen();
+        await http.wait(schedule.random() * conditionMsMax);
+      }
+      condition = "healthy";
+      listen();
+    },
+  };
 }

@@ -1,12 +1,12 @@
 /** Sends the requests of the webhooks' operator and customers, until they are answered. */
-import { assert, present } from "../../../src/lib/assert.ts";
+import { present } from "../../../src/lib/assert.ts";
 import type { Clients } from "../../sim/market/clients.ts";
+import { okBody, type Page, readFeed, retryMs, untilAnswered } from "../../sim/market/until-answered.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import type { Reply } from "../../sim/world/http-client.ts";
 import { withOperatorToken } from "../waiting-room/storefront.ts";
 import type { FeedChange } from "./model-record.ts";
 
-const retryMs = 300;
 /** The timeout grows by this with each attempt, up to `timeoutMsMax`. */
 const timeoutStepMs = 700;
 const timeoutMsMax = 11_000;
@@ -20,35 +20,19 @@ export async function sendUntilAnswered(
   const { schedule, ports, http } = clients;
   const headers = { ...request.headers, "idempotency-key": clients.newIdempotencyKey() };
   const keyed = withOperatorToken({ ...request, headers });
-  for (let attempt = 1; ; attempt++) {
-    const outcome = await http.request(
-      schedule.pick(ports),
-      keyed,
-      Math.min(attempt * timeoutStepMs, timeoutMsMax),
-    );
-    if (outcome.kind === "reply" && ![429, 503, 504].includes(outcome.status)) {
-      const { status, body } = outcome;
-      if (status === 200) return outcome;
-      assert(
-        JSON.parse(body).error.reason === tolerated,
-        () => `${request.method} ${request.url}: ${status} ${body}`,
-      );
-      return undefined;
-    }
-    await http.wait(schedule.random() * retryMs);
-  }
+  const reply = await untilAnswered(
+    (attempt) => http.request(schedule.pick(ports), keyed, Math.min(attempt * timeoutStepMs, timeoutMsMax)),
+    () => http.wait(schedule.random() * retryMs),
+  );
+  if (reply.status !== 200 && JSON.parse(reply.body).error.reason === tolerated) return undefined;
+  okBody(reply, request);
+  return reply;
 }
 
 /** Resolves to the reply's body. Any refusal fails the run. */
-export async function requestJson<Data>(
-  clients: Clients,
-  request: Request,
-): Promise<{ readonly data: Data; readonly next?: string }> {
+export async function requestJson<Data>(clients: Clients, request: Request): Promise<Page<Data>> {
   return JSON.parse(present(await sendUntilAnswered(clients, request), "a reply").body);
 }
 
-export async function readFeed(clients: Clients, after = "0"): Promise<readonly FeedChange[]> {
-  const url = `/changes?after=${after}&limit=1000`;
-  const { data, next } = await requestJson<readonly FeedChange[]>(clients, { method: "GET", url });
-  return data.length === 0 ? data : [...data, ...(await readFeed(clients, next))];
-}
+export const readChanges = (clients: Clients): Promise<readonly FeedChange[]> =>
+  readFeed((url) => requestJson<FeedChange[]>(clients, { method: "GET", url }));

@@ -13,9 +13,9 @@ import { operatorToken } from "../waiting-room/storefront.ts";
 import { cancel, checkOut, erase, findErasedDebt, pennant } from "./customers.ts";
 import { findDeliveryViolation } from "./model-deliveries.ts";
 import type { SentRequest, WebhookOptions } from "./model-record.ts";
-import { Operator } from "./operator.ts";
-import { Receiver } from "./receiver.ts";
-import { readFeed } from "./requests.ts";
+import { createOperator } from "./operator.ts";
+import { createReceiver } from "./receiver.ts";
+import { readChanges } from "./requests.ts";
 import { hasWebhooks } from "./seeds.ts";
 import { situations, type WebhookSituation } from "./situations.ts";
 
@@ -48,59 +48,27 @@ export const simulation: Simulation = {
     hasWebhooks(seed) ? { localToken: operatorToken, allowsPrivateWebhooks: true } : {},
   join: (context) =>
     hasWebhooks(context.seed)
-      ? new WebhookParticipant({ ...context, reached: context.cluster.coverage.declare(situations) })
+      ? joinWithWebhooks({ ...context, reached: context.cluster.coverage.declare(situations) })
       : {},
 };
 
-class WebhookParticipant implements Participant {
-  readonly ownItems = [pennant.name];
-  readonly slowsShoppers = 3;
-  readonly #context: SimulationContext<WebhookSituation>;
-  readonly #operators: readonly Operator[];
-  readonly #erasedMs = new Map<string, number>();
+function joinWithWebhooks(context: SimulationContext<WebhookSituation>): Participant {
+  const { clients, nemesis, reached } = context;
+  const { schedule, http } = clients;
+  const operators = [
+    schedule.chance(0.5) ? {} : schedule.pick(filters),
+    { concurrency: schedule.pick([4, 64]) },
+    { concurrency: schedule.pick([1, 2, 16]), ...schedule.pick(filters) },
+  ].map((options, i) => createOperator(context, createReceiver(context, firstReceiverPort + i), options));
+  const erasedMs = new Map<string, number>();
   /** The orders of the customers who were erased by force. */
-  readonly #forced = new Set<number | undefined>();
-  #customerCount = 0;
+  const forced = new Set<number | undefined>();
+  let customerCount = 0;
+  webhookRequestWatchers.set(schedule, onRequest);
 
-  constructor(context: SimulationContext<WebhookSituation>) {
-    const { schedule } = context.clients;
-    this.#context = context;
-    this.#operators = [
-      schedule.chance(0.5) ? {} : schedule.pick(filters),
-      { concurrency: schedule.pick([4, 64]) },
-      { concurrency: schedule.pick([1, 2, 16]), ...schedule.pick(filters) },
-    ].map((options, i) => new Operator(context, new Receiver(context, firstReceiverPort + i), options));
-    webhookRequestWatchers.set(schedule, (sender, url, body) => this.#onRequest(sender, url, body));
-  }
-
-  start(): void {
-    const customers = [this.#runCustomers(), this.#runCustomers()];
-    for (const operator of this.#operators)
-      void Promise.all([...customers, operator.receiver.run(), operator.run()]).then(() => operator.drain());
-  }
-
-  unfinished(): string | undefined {
-    const operator = this.#operators.find(({ unfinished }) => unfinished !== undefined);
-    return operator && `${operator.name}: ${operator.unfinished}`;
-  }
-
-  async readEverything(): Promise<void> {
-    // Holds may still expire, so the feed is read after the last request that is judged.
-    const webhooks = this.#operators.map(({ name, record }) => ({ name, record }));
-    const feed = await readFeed(this.#context.clients);
-    const debt = findErasedDebt(feed, this.#forced);
-    assert(debt === undefined, () => `order ${debt} was erased without force, although its refund was due`);
-    for (const { name, record } of webhooks) {
-      const violation = findDeliveryViolation(record, feed, this.#erasedMs);
-      assert(violation === undefined, () => `${name}: ${violation}`);
-    }
-  }
-
-  async #runCustomers(): Promise<void> {
-    const { clients, reached } = this.#context;
-    const { schedule, http } = clients;
+  async function runCustomers(): Promise<void> {
     while (!clients.isStopped) {
-      const customer = `erasable-${++this.#customerCount}`;
+      const customer = `erasable-${++customerCount}`;
       const order = await checkOut(clients, customer);
       const isCancelled = order !== undefined && schedule.chance(cancellationChance);
       const cancellation = isCancelled && cancel(clients, order);
@@ -114,19 +82,18 @@ class WebhookParticipant implements Participant {
       if (!isAccepted) {
         assert(isCancelled, () => `the erasure of ${customer} was refused, although nothing was due`);
         reached("an erasure was refused for a refund");
-        this.#forced.add(order);
+        forced.add(order);
         await erase(clients, customer, true);
       }
-      this.#erasedMs.set(customer, schedule.now);
+      erasedMs.set(customer, schedule.now);
       reached("a customer was erased beside webhooks");
     }
   }
 
-  #onRequest(machine: Machine, url: string, body: string): () => void {
-    const { nemesis, reached } = this.#context;
-    const { schedule, name, generation } = machine;
+  function onRequest(machine: Machine, url: string, body: string): () => void {
+    const { name, generation } = machine;
     const { requests } = present(
-      this.#operators.find(({ receiver }) => url.startsWith(receiver.origin)),
+      operators.find(({ receiver }) => url.startsWith(receiver.origin)),
       `a receiver at ${url}`,
     );
     if (requests.at(-1)?.sender.startsWith(name) === false) reached("another front-end took over a webhook");
@@ -147,4 +114,33 @@ class WebhookParticipant implements Participant {
       request.endedMs = schedule.now;
     };
   }
+
+  return {
+    ownItems: [pennant.name],
+    slowsShoppers: 3,
+    start(): void {
+      const customers = [runCustomers(), runCustomers()];
+      for (const operator of operators)
+        void Promise.all([...customers, operator.receiver.run(), operator.run()]).then(() =>
+          operator.drain(),
+        );
+    },
+
+    unfinished(): string | undefined {
+      const operator = operators.find(({ unfinished }) => unfinished() !== undefined);
+      return operator && `${operator.name()}: ${operator.unfinished()}`;
+    },
+
+    async readEverything(): Promise<void> {
+      // Holds may still expire, so the feed is read after the last request that is judged.
+      const webhooks = operators.map(({ name, takeRecord }) => ({ name: name(), record: takeRecord() }));
+      const feed = await readChanges(clients);
+      const debt = findErasedDebt(feed, forced);
+      assert(debt === undefined, () => `order ${debt} was erased without force, although its refund was due`);
+      for (const { name, record } of webhooks) {
+        const violation = findDeliveryViolation(record, feed, erasedMs);
+        assert(violation === undefined, () => `${name}: ${violation}`);
+      }
+    },
+  };
 }

@@ -1,13 +1,8 @@
-/**
- * The playground's HTTP clients for one simulated system: the *visitor*, who is the person using the page, and the
- * *crowd* of automatic buyers. They send each request once, without retries, and pass the answers to the history
- * checkers.
- */
-import { parseBody, parseItem, parseOrder, parseRefusal } from "../../../src/client/parse.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
 import { insufficientStockReason, type Operation } from "../../check/history.ts";
 import type { Schedule } from "../../sim/machines/schedule.ts";
 import type { Outcome, Request } from "../../sim/modules/http.ts";
+import { answerFacts } from "../../sim/world/answer-facts.ts";
 import { HttpClient, type Reply } from "../../sim/world/http-client.ts";
 import type { ItemName, RequestView, VerdictView } from "../protocol.ts";
 import type { Narrate, SystemImplementation } from "./implementation.ts";
@@ -196,27 +191,20 @@ function failureText(op: Operation["op"], outcome: Outcome): string {
 const isFromCache = ({ headers }: Pick<Reply, "headers">): boolean =>
   headers.get("x-cache")?.toLowerCase() === "hit";
 
-function readReply(
-  op: Operation["op"],
-  { status, headers, body }: Reply,
-): Partial<Operation> & { text: string } {
-  const { data, error } = parseBody(body);
+function readReply(op: Operation["op"], reply: Reply): Partial<Operation> & { text: string } {
+  const { status, headers } = reply;
   const position = headers.has("bazaar-position") ? { position: Number(headers.get("bazaar-position")) } : {};
-  if (op === "query" && status === 404) return { ...position, text: "There is no such order" };
-  if (status !== 200) {
-    const { reason, available } = parseRefusal(error, status);
-    const text = `Refused: ${reason === insufficientStockReason ? `${available} in stock` : reason}`;
-    return { ...position, reason, value: { quantity: available }, text };
-  }
-  if (op === "query") {
-    const { name: item, quantity } = data as { readonly name: string; readonly quantity: number };
-    return { ...position, item, side: "buy", quantity, text: `The order is for ${quantity} ${item}` };
-  }
-  if (op === "order") {
-    const { number } = parseOrder(data);
-    return { ...position, number, text: `Confirmed as order #${number}` };
-  }
-  const { quantity, volume } = parseItem(data);
-  const source = isFromCache({ headers }) ? ", from the cache" : "";
-  return { ...position, value: { quantity, volume }, text: `${quantity} in stock${source}` };
+  // The playground's prices never change, so its proofs leave them out.
+  const { value: { priceMinor: _, ...value } = {}, ...facts } = answerFacts(op, reply);
+  const told = (text: string) => ({ ...position, ...facts, ...("quantity" in value && { value }), text });
+  if (op === "query")
+    return told(
+      status === 404 ? "There is no such order" : `The order is for ${facts.quantity} ${facts.item}`,
+    );
+  if (status !== 200)
+    return told(
+      `Refused: ${facts.reason === insufficientStockReason ? `${value.quantity} in stock` : facts.reason}`,
+    );
+  if (op === "order") return told(`Confirmed as order #${facts.number}`);
+  return told(`${value.quantity} in stock${isFromCache(reply) ? ", from the cache" : ""}`);
 }

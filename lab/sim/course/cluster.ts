@@ -24,19 +24,11 @@ import type { Schedule } from "../machines/schedule.ts";
 import { simulatedClusterName } from "../modules/net.ts";
 import { Coverage } from "../world/coverage.ts";
 import type { FinalState } from "../world/order-effects.ts";
-import { type ProcessEvents, SimProcess } from "../world/process.ts";
+import { addressesOfRole, type ProcessEvents, SimProcess, simulatedAddress } from "../world/process.ts";
 import { MessageLoss } from "./message-loss.ts";
 import { dataDirectory, StoredFile } from "./stored-file.ts";
 
-const simulatedAddress = (name: string, id: number, port: number): ServiceAddress => ({
-  id,
-  name,
-  host: "simulated",
-  port,
-});
-const serverAddresses = (role: string, count: number, basePort: number): readonly ServiceAddress[] =>
-  Array.from({ length: count }, (_, i) => simulatedAddress(`${role}-${i + 1}`, i + 1, basePort + i + 1));
-const frontendAddress = simulatedAddress("frontend-1", 1, 3_001);
+const frontendAddress = simulatedAddress("frontend", 1);
 
 export class CourseCluster implements SimulatedSystem {
   readonly schedule: Schedule;
@@ -64,8 +56,8 @@ export class CourseCluster implements SimulatedSystem {
     this.network = network;
     network.tap = this.messageLoss;
     this.#hasLeader = designs[protocol].replicates === "orders";
-    const orders = serverAddresses("order", this.#hasLeader ? 3 : 2, 1_000);
-    const catalogs = serverAddresses("catalog", this.#hasLeader ? 1 : 2, 2_000);
+    const orders = addressesOfRole("order", this.#hasLeader ? 3 : 2);
+    const catalogs = addressesOfRole("catalog", this.#hasLeader ? 1 : 2);
     const codecs = (self: ServiceAddress) => createCodecs(protocol, market, self);
     this.#orderFiles = orders.map((self) => new StoredFile(self.name, codecs(self).orderFile));
     this.#catalogFiles = catalogs.map((self) => new StoredFile(self.name, codecs(self).catalogFile));

@@ -11,7 +11,6 @@ import {
   findViolations,
   formatViolation,
   historyToCheck,
-  type OrderNumbers,
   type ProvenViolation,
 } from "../world/course-violations.ts";
 import { judgeBySearch } from "../world/judge.ts";
@@ -21,7 +20,7 @@ import { PromiseBroken, type SimulatedRun, type SimulatedRunOptions, type World 
 import { CourseCluster } from "./cluster.ts";
 import { expectations } from "./expectations.ts";
 import { drawFaultProfile } from "./faults.ts";
-import { CourseShoppers } from "./shoppers.ts";
+import { createCourseShoppers } from "./shoppers.ts";
 import { clientCount, orderDurationMs, planRequests, simulatedMarket } from "./workload.ts";
 
 /**
@@ -46,76 +45,70 @@ const recoveryTimeoutMs = 60_000;
  */
 const waitBeforeFinalReadsMs = 15_000;
 
-export class SimulatedCourseRun implements SimulatedRun {
-  readonly clients: CourseShoppers;
-  readonly #options: SimulatedRunOptions;
-  readonly #world: World;
-  readonly #cluster: CourseCluster;
-  readonly #nemesis: Nemesis;
-  readonly #orderNumbers: OrderNumbers;
+export function createCourseRun(
+  world: World,
+  { ms, faults }: SimulatedRunOptions,
+  protocol: DialectName,
+  model?: FaultModel,
+): SimulatedRun {
+  const { schedule } = world;
+  const { orderNumbers } = expectations[protocol];
+  const cluster = new CourseCluster(world.network, protocol, simulatedMarket);
+  const nemesis = new Nemesis(cluster, drawFaultProfile(cluster, model));
+  const strikeChance = schedule.pick([0.1, 0.4]);
+  const clients = createCourseShoppers(schedule, {
+    resource: simulatedMarket.resource,
+    items: simulatedMarket.items.map(({ name }) => name),
+    port: cluster.frontendPort,
+    queriesOrders: orderNumbers === "checked",
+    onOrder: () => nemesis.maybeInjectSoon(strikeChance, undefined, orderDurationMs),
+  });
 
-  constructor(world: World, options: SimulatedRunOptions, protocol: DialectName, model?: FaultModel) {
-    this.#options = options;
-    this.#world = world;
-    const { schedule } = world;
-    this.#orderNumbers = expectations[protocol].orderNumbers;
-    this.#cluster = new CourseCluster(world.network, protocol, simulatedMarket);
-    this.#nemesis = new Nemesis(this.#cluster, drawFaultProfile(this.#cluster, model));
-    const strikeChance = schedule.pick([0.1, 0.4]);
-    this.clients = new CourseShoppers(schedule, {
-      resource: simulatedMarket.resource,
-      items: simulatedMarket.items.map(({ name }) => name),
-      port: this.#cluster.frontendPort,
-      queriesOrders: this.#orderNumbers === "checked",
-      onOrder: () => this.#nemesis.maybeInjectSoon(strikeChance, undefined, orderDurationMs),
-    });
+  function waitUntil(what: string, condition: () => boolean): Promise<void> {
+    return world.runUntil(what, recoveryTimeoutMs, condition, () => describeProcesses(cluster.processes));
   }
 
-  async live(): Promise<void> {
-    const { schedule } = this.#world;
-    const { ms, faults } = this.#options;
-    for (const machine of this.#cluster.machines) this.#cluster.start(machine);
-    await this.#waitUntil("all are ready", () => this.#cluster.isReady);
-    const plans = planRequests(schedule, ms);
-    // Without faults there is only one client, so that no operations overlap.
-    const lanes = faults ? clientCount : 1;
-    for (let lane = 0; lane < lanes; lane++) {
-      void this.clients.start(plans.filter((plan) => plan.lane % lanes === lane));
-    }
-    if (faults && this.#nemesis.profile.faults.length > 0) this.#nemesis.start();
-    await schedule.run(schedule.now + ms);
-    schedule.trace(() => "== end of the fault phase");
-    this.#nemesis.end();
-    this.clients.stop();
-    await this.#waitUntil("all are ready again", () => this.#cluster.isReady);
-    await this.#waitUntil("all is answered", () => !this.clients.isBusy);
-    await schedule.run(schedule.now + waitBeforeFinalReadsMs);
-    void this.clients.readEverything();
-    await this.#waitUntil("everything is shown", () => !this.clients.isBusy);
-    if (this.#cluster.catalogs.length > 1) {
-      void this.clients.listItems(catalogComparisonReads);
-      await this.#waitUntil("each catalog has listed its items", () => !this.clients.isBusy);
-    }
-    this.#checkHistory();
-  }
-
-  #waitUntil(what: string, condition: () => boolean): Promise<void> {
-    return this.#world.runUntil(what, recoveryTimeoutMs, condition, () =>
-      describeProcesses(this.#cluster.processes),
-    );
-  }
-
-  #checkHistory(): void {
+  function checkHistory(): void {
     const initial = simulatedMarket.items.map(({ name, quantity, priceMinor }) => {
       return { item: name, quantity, volume: 0, priceMinor };
     });
     const header: HistoryHeader = { complete: true, positions: false, initial };
-    const whole = { header, operations: this.clients.history };
-    const violations = findViolations(whole, this.#cluster.finalState, this.#orderNumbers);
+    const whole = { header, operations: clients.history };
+    const violations = findViolations(whole, cluster.finalState, orderNumbers);
     const wrong =
       violations.length > 0
-        ? violations.map((violation) => formatViolation(violation, this.#orderNumbers)).join("\n\n")
-        : judgeBySearch(historyToCheck(whole, this.#orderNumbers));
+        ? violations.map((violation) => formatViolation(violation, orderNumbers)).join("\n\n")
+        : judgeBySearch(historyToCheck(whole, orderNumbers));
     if (wrong !== undefined) throw new ViolationFound(wrong, whole, violations);
   }
+
+  return {
+    clients,
+
+    async live(): Promise<void> {
+      for (const machine of cluster.machines) cluster.start(machine);
+      await waitUntil("all are ready", () => cluster.isReady);
+      const plans = planRequests(schedule, ms);
+      // Without faults there is only one client, so that no operations overlap.
+      const lanes = faults ? clientCount : 1;
+      for (let lane = 0; lane < lanes; lane++) {
+        void clients.start(plans.filter((plan) => plan.lane % lanes === lane));
+      }
+      if (faults && nemesis.profile.faults.length > 0) nemesis.start();
+      await schedule.run(schedule.now + ms);
+      schedule.trace(() => "== end of the fault phase");
+      nemesis.end();
+      clients.stop();
+      await waitUntil("all are ready again", () => cluster.isReady);
+      await waitUntil("all is answered", () => !clients.isBusy);
+      await schedule.run(schedule.now + waitBeforeFinalReadsMs);
+      void clients.readEverything();
+      await waitUntil("everything is shown", () => !clients.isBusy);
+      if (cluster.catalogs.length > 1) {
+        void clients.listItems(catalogComparisonReads);
+        await waitUntil("each catalog has listed its items", () => !clients.isBusy);
+      }
+      checkHistory();
+    },
+  };
 }

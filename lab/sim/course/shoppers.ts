@@ -4,11 +4,13 @@
  * keys.
  */
 
-import { parseBody, parseItem, parseOrder, parseRefusal } from "../../../src/client/parse.ts";
-import { assert, present } from "../../../src/lib/assert.ts";
+import { parseBody, parseItems } from "../../../src/client/parse.ts";
+import { assert } from "../../../src/lib/assert.ts";
 import type { Operation } from "../../check/history.ts";
 import type { Schedule } from "../machines/schedule.ts";
-import { HttpClient, type Reply } from "../world/http-client.ts";
+import type { Request } from "../modules/http.ts";
+import { answerFacts } from "../world/answer-facts.ts";
+import { HttpClient } from "../world/http-client.ts";
 import { referenceOfClient } from "../world/order-effects.ts";
 import type { PlannedRequest } from "./workload.ts";
 
@@ -30,164 +32,122 @@ const requestGapMs = 0.01;
 /** The pause before a failed read is retried, during the final reads of all items and orders. */
 const retryMs = 500;
 
-export class CourseShoppers {
-  readonly #http: HttpClient;
-  readonly #options: CourseShoppersOptions;
-  /** The recorded operations, ordered by end time. */
-  readonly history: Operation[] = [];
-  /** When orders were answered, in virtual milliseconds. */
-  readonly answeredAt: number[] = [];
-  readonly #knownOrderNumbers = new Set<number>();
-  #lastClientId = 0;
-  #busyClients = 0;
-  #stopped = false;
+/** The statuses with which each kind of request may be answered. A 500 is no answer. */
+const expectedStatuses: Readonly<Record<string, readonly number[]>> = {
+  read: [200],
+  query: [200, 404],
+  order: [200, 409],
+};
 
-  constructor(schedule: Schedule, options: CourseShoppersOptions) {
-    this.#http = new HttpClient(schedule);
-    this.#options = options;
+export function createCourseShoppers(schedule: Schedule, options: CourseShoppersOptions) {
+  const { resource, items, port } = options;
+  const http = new HttpClient(schedule);
+  const history: Operation[] = [];
+  const answeredAt: number[] = [];
+  const knownOrderNumbers = new Set<number>();
+  let lastClientId = 0;
+  let busyClients = 0;
+  let isStopped = false;
+
+  async function runClient(act: (client: number) => Promise<void>): Promise<void> {
+    busyClients++;
+    await act(++lastClientId);
+    busyClients--;
   }
 
-  /** Whether a client still waits for an answer. */
-  get isBusy(): boolean {
-    return this.#busyClients > 0;
-  }
-
-  /** Start a client that sends these requests when they are due, and reads at random in between. */
-  async start(plans: readonly PlannedRequest[]): Promise<void> {
-    this.#busyClients++;
-    const client = ++this.#lastClientId;
-    const { schedule } = this.#http;
-    const left = plans.toSorted((a, b) => a.dueMs - b.dueMs);
-    while (!this.#stopped) {
-      const [next] = left;
-      const restMs = schedule.random() * 2 * pauseMs;
-      const isDue = next !== undefined && next.dueMs <= schedule.now + restMs;
-      await this.#http.wait(isDue ? Math.max(requestGapMs, next.dueMs - schedule.now) : restMs);
-      if (isDue) {
-        left.shift();
-        if (next.quantity === undefined) await this.#readItem(client, next.item);
-        else await this.#placeOrder(client, next.item, next.quantity);
-      } else if (this.#knownOrderNumbers.size > 0 && schedule.chance(0.4)) {
-        await this.#readOrder(client, schedule.pick([...this.#knownOrderNumbers]));
-      } else await this.#readItem(client, schedule.pick(this.#options.items));
-    }
-    this.#busyClients--;
-  }
-
-  stop(): void {
-    this.#stopped = true;
-  }
-
-  /** Read every item and every known order, each until it is answered. */
-  async readEverything(): Promise<void> {
-    this.#busyClients++;
-    const client = ++this.#lastClientId;
-    for (const item of this.#options.items)
-      while (!(await this.#readItem(client, item))) await this.#http.wait(retryMs);
-    for (const number of [...this.#knownOrderNumbers].sort((a, b) => a - b))
-      while (!(await this.#readOrder(client, number))) await this.#http.wait(retryMs);
-    this.#busyClients--;
-  }
-
-  /**
-   * Lists all items `times` times. No design caches this list, so each one comes from the next catalog. Each row is
-   * recorded as a read of its item.
-   */
-  async listItems(times: number): Promise<void> {
-    this.#busyClients++;
-    const client = ++this.#lastClientId;
-    const { port, resource } = this.#options;
-    for (let i = 0; i < times; i++) {
-      await this.#http.wait(pauseMs);
-      const start = this.#http.nowNs;
-      const outcome = await this.#http.request(port, { method: "GET", url: `/${resource}` }, timeoutMs);
-      assert(
-        outcome.kind === "reply" && outcome.status === 200,
-        "the items are listed after all faults have ended",
-      );
-      const rows = parseBody(outcome.body).data;
-      assert(Array.isArray(rows), "a list is an array");
-      for (const { name: item, quantity, volume, priceMinor } of rows.map((row) => parseItem(row))) {
-        const value = { quantity, volume, priceMinor };
-        this.history.push({ client, op: "read", item, start, end: this.#http.nowNs, status: 200, value });
-      }
-    }
-    this.#busyClients--;
-  }
-
-  async #placeOrder(client: number, item: string, quantity: number): Promise<void> {
-    const { nowNs: start, schedule } = this.#http;
-    const asked = { client, op: "order", item, side: "buy", quantity, start } as const;
-    const body = JSON.stringify({ name: item, quantity, reference: referenceOfClient(client) });
-    const answer = this.#http.request(
-      this.#options.port,
-      { method: "POST", url: "/orders", body },
-      timeoutMs,
-    );
-    this.#options.onOrder();
+  /** Resolves to the recorded operation, or to `undefined` if there was no answer. Then only an order is recorded. */
+  async function send(
+    asked: Omit<Operation, "start" | "end" | "status">,
+    request: Request,
+  ): Promise<Operation | undefined> {
+    const [start, isOrder] = [http.nowNs, asked.op === "order"];
+    const answer = http.request(port, request, timeoutMs);
+    if (isOrder) options.onOrder();
     const outcome = await answer;
+    const ended =
+      outcome.kind === "reply" ? { end: http.nowNs, status: outcome.status } : { end: null, status: null };
     if (outcome.kind !== "reply" || outcome.status === 500) {
-      const isUnanswered = outcome.kind !== "reply";
-      this.history.push({
-        ...asked,
-        end: isUnanswered ? null : this.#http.nowNs,
-        status: isUnanswered ? null : 500,
-      });
-      return;
+      if (isOrder) history.push({ ...asked, start, ...ended });
+      return undefined;
     }
-    const { status } = outcome;
-    const answered = { ...asked, end: this.#http.nowNs, status };
-    this.answeredAt.push(schedule.now);
-    if (status === 200) {
-      const { number, lines } = parseOrder(parseBody(outcome.body).data);
-      if (this.#options.queriesOrders) this.#knownOrderNumbers.add(number);
-      this.history.push({
-        ...answered,
-        number,
-        value: { priceMinor: present(lines[0], "a line").priceMinor },
-      });
-      return;
-    }
-    assert(status === 409, () => `an order was answered ${status} ${outcome.body}`);
-    const { reason, available } = parseRefusal(parseBody(outcome.body).error, status);
-    const value = available === undefined ? {} : { value: { quantity: available } };
-    this.history.push({ ...answered, reason, ...value });
+    const { status, body } = outcome;
+    assert(
+      expectedStatuses[asked.op]?.includes(status) === true,
+      () => `${request.url} was answered ${status} ${body}`,
+    );
+    const operation = { ...asked, start, ...ended, ...answerFacts(asked.op, outcome) };
+    history.push(operation);
+    if (isOrder) answeredAt.push(schedule.now);
+    if (options.queriesOrders && operation.number !== undefined) knownOrderNumbers.add(operation.number);
+    return operation;
   }
 
-  /** Reads an item, and returns whether there was an answer. A read without an answer is not recorded. */
-  async #readItem(client: number, item: string): Promise<boolean> {
-    return await this.#read(
-      `/${this.#options.resource}/${item}`,
-      { client, op: "read", item },
-      ({ status, body }) => {
-        assert(status === 200, () => `an item was answered ${status} ${body}`);
-        const { quantity, volume, priceMinor } = parseItem(parseBody(body).data);
-        return { value: { quantity, volume, priceMinor } };
-      },
+  const readItem = (client: number, item: string) =>
+    send({ client, op: "read", item }, { method: "GET", url: `/${resource}/${item}` });
+  const readOrder = (client: number, number: number) =>
+    send({ client, op: "query", number }, { method: "GET", url: `/orders/${number}` });
+
+  function sendPlanned(client: number, { item, quantity }: PlannedRequest): Promise<unknown> {
+    if (quantity === undefined) return readItem(client, item);
+    const body = JSON.stringify({ name: item, quantity, reference: referenceOfClient(client) });
+    return send(
+      { client, op: "order", item, side: "buy", quantity },
+      { method: "POST", url: "/orders", body },
     );
   }
 
-  /** Reads an order, and returns whether there was an answer. */
-  async #readOrder(client: number, number: number): Promise<boolean> {
-    return await this.#read(`/orders/${number}`, { client, op: "query", number }, ({ status, body }) => {
-      assert(status === 200 || status === 404, () => `order ${number}: ${status} ${body}`);
-      if (status === 404) return {};
-      const { side, lines } = parseOrder(parseBody(body).data);
-      const { name: item, quantity, priceMinor } = present(lines[0], "a line");
-      return { item, side, quantity, value: { priceMinor } };
-    });
-  }
-
-  async #read(
-    url: string,
-    asked: Pick<Operation, "client" | "op" | "item" | "number">,
-    factsOf: (reply: Reply) => Partial<Operation>,
-  ): Promise<boolean> {
-    const start = this.#http.nowNs;
-    const outcome = await this.#http.request(this.#options.port, { method: "GET", url }, timeoutMs);
-    if (outcome.kind !== "reply" || outcome.status === 500) return false;
-    const times = { start, end: this.#http.nowNs };
-    this.history.push({ ...asked, ...times, status: outcome.status, ...factsOf(outcome) });
-    return true;
-  }
+  return {
+    history,
+    answeredAt,
+    /** Whether a client still waits for an answer. */
+    get isBusy(): boolean {
+      return busyClients > 0;
+    },
+    /** Start a client that sends these requests when they are due, and reads at random in between. */
+    start: (plans: readonly PlannedRequest[]): Promise<void> =>
+      runClient(async (client) => {
+        const left = plans.toSorted((a, b) => a.dueMs - b.dueMs);
+        while (!isStopped) {
+          const restMs = schedule.random() * 2 * pauseMs;
+          const due = (left[0]?.dueMs ?? Infinity) <= schedule.now + restMs ? left.shift() : undefined;
+          await http.wait(due ? Math.max(requestGapMs, due.dueMs - schedule.now) : restMs);
+          if (due) await sendPlanned(client, due);
+          else if (knownOrderNumbers.size > 0 && schedule.chance(0.4))
+            await readOrder(client, schedule.pick([...knownOrderNumbers]));
+          else await readItem(client, schedule.pick(items));
+        }
+      }),
+    stop(): void {
+      isStopped = true;
+    },
+    /** Read every item and every known order, each until it is answered. */
+    readEverything: (): Promise<void> =>
+      runClient(async (client) => {
+        for (const item of items) await http.insist(retryMs, () => readItem(client, item));
+        for (const number of [...knownOrderNumbers].sort((a, b) => a - b))
+          await http.insist(retryMs, () => readOrder(client, number));
+      }),
+    /**
+     * Lists all items `times` times. No design caches this list, so each one comes from the next catalog. Each row is
+     * recorded as a read of its item.
+     */
+    listItems: (times: number): Promise<void> =>
+      runClient(async (client) => {
+        for (let i = 0; i < times; i++) {
+          await http.wait(pauseMs);
+          const start = http.nowNs;
+          const outcome = await http.request(port, { method: "GET", url: `/${resource}` }, timeoutMs);
+          assert(
+            outcome.kind === "reply" && outcome.status === 200,
+            "the items are listed after all faults have ended",
+          );
+          for (const { name: item, quantity, volume, priceMinor } of parseItems(
+            parseBody(outcome.body).data,
+          )) {
+            const value = { quantity, volume, priceMinor };
+            history.push({ client, op: "read", item, start, end: http.nowNs, status: 200, value });
+          }
+        }
+      }),
+  };
 }

@@ -14,7 +14,7 @@ import {
   machinesWithoutRosters,
   muteWatch,
 } from "../modules/engine.ts";
-import { drawHolders, type FailoverHost, onLeader } from "./failover-faults.ts";
+import { drawHolders, type FailoverHost, onLeader, replicasExcept } from "./failover-faults.ts";
 import type { Fault, Nemesis, SimulatedSystem } from "./nemesis.ts";
 
 /** A part of a fault that waits for the engine to store a record. */
@@ -36,81 +36,63 @@ interface Deposition {
 const leaseEndsAfterMs = longestLeaseMs(engineTimes.leaseMs);
 const mixedVersionsShare = 0.4;
 
-export class EngineFailoverFaults {
-  readonly #system: SimulatedSystem;
-  readonly #host: FailoverHost;
-  #triggers: readonly Trigger[] = [];
+export type EngineFailoverFaults = ReturnType<typeof createEngineFailoverFaults>;
 
-  /** Call this before the replicas start. In some runs, every second replica acts as version 1.0 at first. */
-  constructor(system: SimulatedSystem, host: FailoverHost) {
-    this.#system = system;
-    this.#host = host;
-    const { schedule, replicas } = system;
-    if (!schedule.chance(mixedVersionsShare)) return;
-    const parity = schedule.between(0, 1);
-    for (const [i, { machine }] of replicas.entries())
-      if (i % 2 === parity) machinesWithoutRosters.add(machine);
-  }
+/** Call this before the replicas start. In some runs, every second replica acts as version 1.0 at first. */
+export function createEngineFailoverFaults(system: SimulatedSystem, host: FailoverHost) {
+  const { schedule, network, coverage } = system;
+  const oldParity = schedule.chance(mixedVersionsShare) && schedule.between(0, 1);
+  for (const [i, { machine }] of system.replicas.entries())
+    if (i % 2 === oldParity) machinesWithoutRosters.add(machine);
+  let triggers: readonly Trigger[] = [];
 
-  /** Call this for each write that reaches the engine. */
-  onWrite(write: EngineWrite): void {
-    if (!write.isStored || this.#triggers.length === 0) return;
-    const waiting = this.#triggers.filter(({ untilMs }) => untilMs > this.#system.schedule.now);
-    const due = waiting.filter(({ isAwaited }) => isAwaited(write));
-    this.#triggers = waiting.filter((trigger) => !due.includes(trigger));
-    for (const { act } of due) act(write.machine);
-  }
-
-  readonly kinds = {
+  const kinds = {
     /** Gives some followers a false hint. The leader keeps writing, so they may lose the compare-and-swap. */
     "reset leader's connections": onLeader((_, leader) => {
-      for (const follower of this.#replicasExcept(leader))
-        if (this.#system.schedule.chance(0.7)) this.#reset(leader, follower);
+      for (const follower of replicasExcept(system, leader))
+        if (schedule.chance(0.7)) reset(leader, follower);
     }),
 
     /** Kills the leader, and often other processes of its host, one after the other. */
     "kill leader's host": onLeader((nemesis, leader) => {
-      const { schedule, coverage } = this.#system;
-      const others = this.#drawOthersOnHost(leader);
+      const others = drawOthersOnHost(leader);
       if (others.length > 0) coverage.reached("the leader's host was killed");
-      this.#isolateSomeHolders(nemesis, leader, others);
+      isolateSomeHolders(nemesis, leader, others);
       for (const machine of [leader, ...others])
         nemesis.later(schedule.random() * 10, () => nemesis.kill(machine));
     }),
 
     /** Stops the leader in order, and often other processes of its host just before. The host may come back upgraded. */
     "stop leader's host": onLeader((nemesis, leader) => {
-      const { schedule, coverage } = this.#system;
-      const others = this.#drawOthersOnHost(leader);
+      const others = drawOthersOnHost(leader);
       if (others.length > 0) coverage.reached("the leader's host was stopped");
       if (schedule.chance(0.3)) machinesWithoutRosters.delete(leader);
-      this.#isolateSomeHolders(nemesis, leader, others);
-      for (const machine of others) this.#host.stopGracefully(nemesis, machine);
-      nemesis.later(schedule.random() * 10, () => this.#host.stopGracefully(nemesis, leader));
+      isolateSomeHolders(nemesis, leader, others);
+      for (const machine of others) host.stopGracefully(nemesis, machine);
+      nemesis.later(schedule.random() * 10, () => host.stopGracefully(nemesis, leader));
     }),
 
     "strand holders": onLeader((nemesis, leader) =>
-      this.#depose(nemesis, leader, { stranded: this.#drawHolders() }),
+      depose(nemesis, leader, { stranded: drawHolders(schedule, host.holders) }),
     ),
 
     /** A holder stays down until the roster has forgotten it. It then reaches only a leader that cannot write. */
     "strand a new holder": (nemesis) => {
-      const holder = this.#system.schedule.pick(this.#host.holders);
+      const holder = schedule.pick(host.holders);
       const downMs = leaseEndsAfterMs + 2 * engineTimes.heartbeatMs;
-      const depose = onLeader((_, leader) => this.#depose(nemesis, leader, { stranded: [holder] }));
+      const strand = onLeader((_, leader) => depose(nemesis, leader, { stranded: [holder] }));
       nemesis.kill(holder, downMs);
-      nemesis.later(downMs, () => depose(nemesis, holder));
+      nemesis.later(downMs, () => strand(nemesis, holder));
     },
 
     /** Lets all holders surrender to the successor. Then some lose it, and can reach only the former leader. */
     "return after surrender": onLeader((nemesis, leader) => {
-      const { network, coverage } = this.#system;
-      const wavering = this.#drawHolders();
-      this.#depose(nemesis, leader, { stranded: [], wavering });
-      this.#afterTakeOver(nemesis, 10, (successor) => {
+      const wavering = drawHolders(schedule, host.holders);
+      depose(nemesis, leader, { stranded: [], wavering });
+      afterTakeOver(nemesis, 10, (successor) => {
         coverage.reached("a holder surrendered, and then reached only the former leader");
-        network.partition(wavering, this.#replicasExcept(leader));
-        for (const holder of wavering) this.#host.resetConnections(holder, successor);
+        network.partition(wavering, replicasExcept(system, leader));
+        for (const holder of wavering) host.resetConnections(holder, successor);
       });
     }),
 
@@ -119,117 +101,123 @@ export class EngineFailoverFaults {
      * The surrender arrives when its recipient has taken over again.
      */
     "delay a surrender": onLeader((nemesis, leader) => {
-      const { schedule, network, coverage } = this.#system;
-      const holder = schedule.pick(this.#host.holders);
-      const successor = schedule.pick(this.#replicasExcept(leader));
+      const holder = schedule.pick(host.holders);
+      const successor = schedule.pick(replicasExcept(system, leader));
       network.delayLink(holder, successor, 450);
-      this.#reset(leader, successor);
-      this.#afterTakeOver(nemesis, 10, (second) => {
+      reset(leader, successor);
+      afterTakeOver(nemesis, 10, (second) => {
         if (second !== successor) return;
-        for (const follower of this.#replicasExcept(second)) this.#reset(second, follower);
-        this.#afterTakeOver(nemesis, 300, (third) => {
+        for (const follower of replicasExcept(system, second)) reset(second, follower);
+        afterTakeOver(nemesis, 300, (third) => {
           if (third === successor) return;
           coverage.reached("a surrender was delayed until a later term of its recipient");
-          this.#depose(nemesis, third, { stranded: [holder], successor });
+          depose(nemesis, third, { stranded: [holder], successor });
         });
       });
     }),
 
     /** The successor misses the leader's last records, and finds them only when it is about to take over. */
     "hide records from successor": onLeader((nemesis, leader) => {
-      const { schedule } = this.#system;
-      const successor = schedule.pick(this.#replicasExcept(leader));
+      const successor = schedule.pick(replicasExcept(system, leader));
       const mutedMs = engineTimes.pollMs * (0.6 + schedule.random());
       muteWatch(successor, mutedMs);
       nemesis.later(mutedMs, () =>
-        this.#depose(nemesis, leader, { stranded: this.#drawHolders(), successor }),
+        depose(nemesis, leader, { stranded: drawHolders(schedule, host.holders), successor }),
       );
     }),
 
     /** The leader is replaced right after a write, and learns only later that this write has succeeded. */
     "confirm a write late": onLeader((nemesis, leader) => {
-      const answerMs = 100 + this.#system.schedule.random() * 200;
+      const answerMs = 100 + schedule.random() * 200;
       delayEngine(leader, { requestMs: 0, answerMs }, engineTimes.leaseMs);
-      this.#afterWrite(
+      afterWrite(
         nemesis,
         ({ machine }) => machine === leader,
         0,
-        () => this.#depose(nemesis, leader, { stranded: this.#drawHolders() }),
+        () => depose(nemesis, leader, { stranded: drawHolders(schedule, host.holders) }),
       );
     }),
 
     /** Ends the next leader's term at or soon after its first record, while the leases of the first leader last. */
     "depose successors": onLeader((nemesis, leader) => {
-      const { schedule } = this.#system;
-      const stranded = this.#drawHolders();
-      this.#depose(nemesis, leader, { stranded });
-      this.#afterTakeOver(nemesis, schedule.random() * schedule.pick([0, 30, 200]), (successor) => {
+      const stranded = drawHolders(schedule, host.holders);
+      depose(nemesis, leader, { stranded });
+      afterTakeOver(nemesis, schedule.random() * schedule.pick([0, 30, 200]), (successor) => {
         const how = schedule.pick(["kill", "stop", "reset"] as const);
         if (how === "kill") nemesis.kill(successor);
-        else if (how === "stop") this.#host.stopGracefully(nemesis, successor);
-        else this.#depose(nemesis, successor, { stranded });
+        else if (how === "stop") host.stopGracefully(nemesis, successor);
+        else depose(nemesis, successor, { stranded });
       });
     }),
   } satisfies Record<string, Fault>;
 
-  #drawHolders(): readonly Machine[] {
-    return drawHolders(this.#system.schedule, this.#host.holders);
-  }
-
-  #replicasExcept(leader: Machine): Machine[] {
-    return this.#system.replicas.map(({ machine }) => machine).filter((machine) => machine !== leader);
-  }
-
   /** Each simulated process has a machine of its own, so the other processes of a host are drawn for each fault. */
-  #drawOthersOnHost(leader: Machine): readonly Machine[] {
-    const { schedule } = this.#system;
+  function drawOthersOnHost(leader: Machine): readonly Machine[] {
     if (schedule.chance(0.5)) return [];
-    const holder = schedule.pick(this.#host.holders);
-    return schedule.chance(0.3) ? [holder, schedule.pick(this.#replicasExcept(leader))] : [holder];
+    const holder = schedule.pick(host.holders);
+    return schedule.chance(0.3) ? [holder, schedule.pick(replicasExcept(system, leader))] : [holder];
   }
 
   /** Often cuts holders off, so that they miss the leader's end. The leader may see their connections close. */
-  #isolateSomeHolders(nemesis: Nemesis, leader: Machine, ending: readonly Machine[]): void {
-    const { schedule, network, machines } = this.#system;
-    const isolated = schedule.chance(0.6) ? this.#drawHolders() : [];
-    network.partition(isolated, machines);
-    if (schedule.chance(0.5)) for (const holder of isolated) this.#host.resetConnections(leader, holder);
-    this.#finishDeposing(nemesis, [...isolated, ...ending]);
+  function isolateSomeHolders(nemesis: Nemesis, leader: Machine, ending: readonly Machine[]): void {
+    const isolated = schedule.chance(0.6) ? drawHolders(schedule, host.holders) : [];
+    network.partition(isolated, system.machines);
+    if (schedule.chance(0.5)) for (const holder of isolated) host.resetConnections(leader, holder);
+    finishDeposing(nemesis, [...isolated, ...ending]);
   }
 
-  #reset(leader: Machine, follower: Machine): void {
-    this.#system.coverage.reached("the connections of a living leader were reset");
-    this.#host.resetConnections(follower, leader);
+  function reset(leader: Machine, follower: Machine): void {
+    coverage.reached("the connections of a living leader were reset");
+    host.resetConnections(follower, leader);
   }
 
   /** Cuts the leader off from the other processes. Its requests to the engine are lost, or arrive late. */
-  #depose(nemesis: Nemesis, leader: Machine, { stranded, wavering = [], successor }: Deposition): void {
-    const { schedule, network, machines } = this.#system;
+  function depose(
+    nemesis: Nemesis,
+    leader: Machine,
+    { stranded, wavering = [], successor }: Deposition,
+  ): void {
     const requestMs = schedule.random() * engineTimes.silenceMs;
     if (schedule.chance(0.5)) cutFromEngine(leader, leaseEndsAfterMs);
     else delayEngine(leader, { requestMs, answerMs: 0 }, leaseEndsAfterMs);
-    const others = machines.filter((machine) => !wavering.includes(machine));
+    const others = system.machines.filter((machine) => !wavering.includes(machine));
     network.partition([leader, ...stranded], others);
-    for (const follower of successor ? [successor] : this.#replicasExcept(leader))
-      this.#reset(leader, follower);
-    this.#finishDeposing(nemesis, [...stranded, ...wavering]);
+    for (const follower of successor ? [successor] : replicasExcept(system, leader)) reset(leader, follower);
+    finishDeposing(nemesis, [...stranded, ...wavering]);
   }
 
   /** Lets a client order at a holder that is not `absent`, and read at the others. Heals the network later. */
-  #finishDeposing(nemesis: Nemesis, absent: readonly Machine[]): void {
-    const { schedule, network } = this.#system;
-    this.#host.deposed?.(this.#host.holders.filter((holder) => !absent.includes(holder)));
+  function finishDeposing(nemesis: Nemesis, absent: readonly Machine[]): void {
+    host.deposed?.(host.holders.filter((holder) => !absent.includes(holder)));
     nemesis.later(leaseEndsAfterMs * (0.5 + schedule.random()), () => network.heal());
   }
 
-  #afterTakeOver(nemesis: Nemesis, afterMs: number, act: Trigger["act"]): void {
-    this.#afterWrite(nemesis, isTakeOver, afterMs, act);
+  function afterTakeOver(nemesis: Nemesis, afterMs: number, act: Trigger["act"]): void {
+    afterWrite(nemesis, isTakeOver, afterMs, act);
   }
 
   /** Calls `act` `afterMs` after the next awaited write, if that comes within the length of a lease. */
-  #afterWrite(nemesis: Nemesis, isAwaited: Trigger["isAwaited"], afterMs: number, act: Trigger["act"]): void {
-    const untilMs = this.#system.schedule.now + engineTimes.leaseMs;
+  function afterWrite(
+    nemesis: Nemesis,
+    isAwaited: Trigger["isAwaited"],
+    afterMs: number,
+    act: Trigger["act"],
+  ): void {
+    const untilMs = schedule.now + engineTimes.leaseMs;
     const actLater = (writer: Machine): void => nemesis.later(afterMs, () => act(writer));
-    this.#triggers = [...this.#triggers, { isAwaited, act: actLater, untilMs }];
+    triggers = [...triggers, { isAwaited, act: actLater, untilMs }];
   }
+
+  return {
+    kinds,
+
+    /** Call this for each write that reaches the engine. */
+    onWrite(write: EngineWrite): void {
+      if (!write.isStored || triggers.length === 0) return;
+      const waiting = triggers.filter(({ untilMs }) => untilMs > schedule.now);
+      const due = waiting.filter(({ isAwaited }) => isAwaited(write));
+      triggers = waiting.filter((trigger) => !due.includes(trigger));
+      for (const { act } of due) act(write.machine);
+    },
+  };
 }

@@ -43,30 +43,21 @@ export function drawHolders(schedule: Schedule, all: readonly Machine[]): readon
   return holders.filter((_, i) => i === 0 || schedule.chance(0.5));
 }
 
-export class FailoverFaults {
-  readonly #system: SimulatedSystem;
-  readonly #host: FailoverHost;
+export const replicasExcept = ({ replicas }: SimulatedSystem, leader: Machine): Machine[] =>
+  replicas.map(({ machine }) => machine).filter((machine) => machine !== leader);
+
+export type FailoverFaults = ReturnType<typeof createFailoverFaults>;
+
+export function createFailoverFaults(system: SimulatedSystem, host: FailoverHost) {
+  const { schedule, network, coverage } = system;
   /** At most one trigger of each kind waits. */
-  readonly #triggers = new Map<"surrender" | "election" | "change", Trigger>();
+  const triggers = new Map<"surrender" | "election" | "change", Trigger>();
 
-  constructor(system: SimulatedSystem, host: FailoverHost) {
-    this.#system = system;
-    this.#host = host;
-  }
-
-  /** Call this after each step of a replica's Raft core. */
-  onStep(machine: Machine, raft: Raft, input: Input): void {
-    if (raft.leaderState === undefined) return;
-    for (const [kind, trigger] of this.#triggers)
-      if (trigger(machine, raft, input)) this.#triggers.delete(kind);
-  }
-
-  readonly kinds = {
+  const kinds = {
     /** Gives some followers a false hint. No link is cut, so the leader connects again. */
     "reset leader's connections": onLeader((_, leader) => {
-      const { schedule } = this.#system;
-      for (const follower of this.#replicasExcept(leader))
-        if (schedule.chance(0.7)) this.#reset(leader, follower);
+      for (const follower of replicasExcept(system, leader))
+        if (schedule.chance(0.7)) reset(leader, follower);
     }),
 
     /**
@@ -74,24 +65,23 @@ export class FailoverFaults {
      * for a lease under an id that no confirmed round has named.
      */
     "strand holders": onLeader((nemesis, leader) => {
-      const stranded = this.#drawHolders();
-      if (this.#system.schedule.chance(0.4)) for (const holder of stranded) nemesis.kill(holder, 0);
-      this.#depose(nemesis, leader, stranded);
+      const stranded = drawHolders(schedule, host.holders);
+      if (schedule.chance(0.4)) for (const holder of stranded) nemesis.kill(holder, 0);
+      depose(nemesis, leader, stranded);
     }),
 
     /** Lets all holders surrender to the successor. Then some lose it, and can reach only the former leader. */
     "return after surrender": onLeader((nemesis, leader) => {
-      const { network, coverage } = this.#system;
-      const returning = this.#drawHolders();
-      this.#depose(nemesis, leader, [], returning);
+      const returning = drawHolders(schedule, host.holders);
+      depose(nemesis, leader, [], returning);
       const { healCount } = network;
-      this.#triggers.set("surrender", (successor, raft, input) => {
+      triggers.set("surrender", (successor, raft, input) => {
         if (network.healCount !== healCount) return true;
         if (input.kind !== "lease-surrendered" || awaitedHolders(raft).length > 0) return false;
         nemesis.later(0, () => {
           coverage.reached("a holder surrendered, and then reached only the former leader");
-          network.partition(returning, this.#replicasExcept(leader));
-          for (const holder of returning) this.#host.resetConnections(holder, successor);
+          network.partition(returning, replicasExcept(system, leader));
+          for (const holder of returning) host.resetConnections(holder, successor);
         });
         return true;
       });
@@ -99,16 +89,14 @@ export class FailoverFaults {
 
     /** Only voters know of the stranded holders. Their messages are late, so that a replica that does not know wins. */
     "hide roster from winner": onLeader((nemesis, leader) => {
-      const { schedule, network } = this.#system;
-      this.#deposeAfterHidingRoster(nemesis, leader, (informed, uninformed) =>
+      deposeAfterHidingRoster(nemesis, leader, (informed, uninformed) =>
         network.delayLink(schedule.pick(informed), schedule.pick(uninformed), schedule.random() * 100),
       );
     }),
 
     /** The only followers that know of the stranded holders restart just before they vote. */
     "restart informed voters": onLeader((nemesis, leader) => {
-      const { schedule, coverage } = this.#system;
-      this.#deposeAfterHidingRoster(nemesis, leader, (informed) => {
+      deposeAfterHidingRoster(nemesis, leader, (informed) => {
         coverage.reached("the followers that knew the holders restarted before an election");
         for (const voter of informed) nemesis.kill(voter, schedule.random() * 10);
       });
@@ -116,50 +104,39 @@ export class FailoverFaults {
 
     /** Causes several elections while the leases of the first leader last. */
     "depose successors": onLeader((nemesis, leader) => {
-      const stranded = this.#drawHolders();
-      this.#depose(nemesis, leader, stranded);
-      this.#deposeSuccessors(nemesis, stranded, this.#system.schedule.between(1, successorsMax));
+      const stranded = drawHolders(schedule, host.holders);
+      depose(nemesis, leader, stranded);
+      deposeSuccessors(nemesis, stranded, schedule.between(1, successorsMax));
     }),
 
     /** Waits for the next change of members, and deposes the leader just before or after it commits that change. */
-    "depose amid a change": (nemesis) => {
-      const { schedule } = this.#system;
-      this.#triggers.set("change", (leader, raft) => {
+    "depose amid a change": (nemesis): void => {
+      triggers.set("change", (leader, raft) => {
         if (!isChangingMembers(raft)) return false;
-        const fault = this.kinds[schedule.pick(["strand holders", "depose successors"] as const)];
+        const fault = kinds[schedule.pick(["strand holders", "depose successors"] as const)];
         nemesis.later(schedule.random() * schedule.pick([2, 30]), () => nemesis.inject(fault, leader));
         return true;
       });
     },
   } satisfies Record<string, Fault>;
 
-  #replicasExcept(leader: Machine): Machine[] {
-    return this.#system.replicas.map(({ machine }) => machine).filter((machine) => machine !== leader);
-  }
-
-  #drawHolders(): readonly Machine[] {
-    return drawHolders(this.#system.schedule, this.#host.holders);
-  }
-
-  #reset(leader: Machine, follower: Machine): void {
-    const { schedule, coverage } = this.#system;
+  function reset(leader: Machine, follower: Machine): void {
     coverage.reached("the connections of a living leader were reset");
-    this.#host.resetConnections(follower, leader);
-    if (schedule.chance(0.3)) this.#host.resetConnections(leader, follower);
+    host.resetConnections(follower, leader);
+    if (schedule.chance(0.3)) host.resetConnections(leader, follower);
   }
 
   /** Cuts the leader and the `stranded` holders off. The `wavering` holders can reach both sides. */
-  #depose(
+  function depose(
     nemesis: Nemesis,
     leader: Machine,
     stranded: readonly Machine[],
     wavering: readonly Machine[] = [],
   ): void {
-    const { schedule, network, machines } = this.#system;
-    const others = machines.filter((machine) => !wavering.includes(machine));
+    const others = system.machines.filter((machine) => !wavering.includes(machine));
     network.partition([leader, ...stranded], others);
-    for (const follower of this.#replicasExcept(leader)) this.#reset(leader, follower);
-    this.#host.deposed?.(this.#host.holders.filter((one) => ![...stranded, ...wavering].includes(one)));
+    for (const follower of replicasExcept(system, leader)) reset(leader, follower);
+    host.deposed?.(host.holders.filter((one) => ![...stranded, ...wavering].includes(one)));
     nemesis.later(leaseEndsAfterMs * (0.5 + 1.5 * schedule.random()), () => network.heal());
   }
 
@@ -167,45 +144,53 @@ export class FailoverFaults {
    * Cuts a minority off from the leader until it has forgotten the roster. Then deposes the leader, and calls `then`
    * with the two groups of followers.
    */
-  #deposeAfterHidingRoster(
+  function deposeAfterHidingRoster(
     nemesis: Nemesis,
     leader: Machine,
     then: (informed: readonly Machine[], uninformed: readonly Machine[]) => void,
   ): void {
-    const { schedule, network, replicas } = this.#system;
-    const informed = this.#replicasExcept(leader).filter(({ isRunning }) => isRunning);
+    const informed = replicasExcept(system, leader).filter(({ isRunning }) => isRunning);
     if (informed.length < 2) return;
     const uninformed = Array.from({ length: Math.floor(informed.length / 2) }, () =>
       informed.splice(schedule.between(0, informed.length - 1), 1),
     ).flat();
     network.partition([leader], uninformed);
     nemesis.later(leaseEndsAfterMs + schedule.random() * 50, () => {
-      if (!replicas.some(({ machine, leads }) => machine === leader && leads)) return network.heal();
-      this.#depose(nemesis, leader, this.#drawHolders());
+      if (!system.replicas.some(({ machine, leads }) => machine === leader && leads)) return network.heal();
+      depose(nemesis, leader, drawHolders(schedule, host.holders));
       then(informed, uninformed);
     });
   }
 
   /** Ends the terms of the next `count` leaders soon after their elections. The `stranded` holders stay cut off. */
-  #deposeSuccessors(nemesis: Nemesis, stranded: readonly Machine[], count: number): void {
-    const { schedule, network } = this.#system;
+  function deposeSuccessors(nemesis: Nemesis, stranded: readonly Machine[], count: number): void {
     const strike = (leader: Machine): void => {
       const how = schedule.pick(["kill", "stop", "reset"] as const);
       // The former leaders must come back, or no majority would be left.
       network.heal();
-      network.partition(stranded, this.#system.machines);
-      if (how === "reset") this.#depose(nemesis, leader, stranded);
+      network.partition(stranded, system.machines);
+      if (how === "reset") depose(nemesis, leader, stranded);
       else {
         if (how === "kill") nemesis.kill(leader, schedule.random() * 20);
-        else this.#host.stopGracefully(nemesis, leader);
+        else host.stopGracefully(nemesis, leader);
         nemesis.later(leaseEndsAfterMs, () => network.heal());
       }
-      if (count > 1) this.#deposeSuccessors(nemesis, stranded, count - 1);
+      if (count > 1) deposeSuccessors(nemesis, stranded, count - 1);
     };
-    this.#triggers.set("election", (leader, raft) => {
+    triggers.set("election", (leader, raft) => {
       if (raft.leaderState?.confirmedRound !== 0) return false;
       nemesis.later(schedule.random() * schedule.pick([2, 30]), () => strike(leader));
       return true;
     });
   }
+
+  return {
+    kinds,
+
+    /** Call this after each step of a replica's Raft core. */
+    onStep(machine: Machine, raft: Raft, input: Input): void {
+      if (raft.leaderState === undefined) return;
+      for (const [kind, trigger] of triggers) if (trigger(machine, raft, input)) triggers.delete(kind);
+    },
+  };
 }

@@ -95,6 +95,11 @@ export class Schedule {
     return list[Math.floor(this.random() * list.length)] as T;
   }
 
+  /** Fails the run unless a rule holds. Unlike `assert`, it does not throw into the simulated process that is running. */
+  expect(holds: boolean, message: () => string): void {
+    if (!holds) this.fail(new Error(message()));
+  }
+
   addToHash(value: number): void {
     this.hash = Math.imul(this.hash ^ value, 0x01000193);
   }

@@ -15,7 +15,7 @@ import { startCatalog } from "../../../src/processes/catalog/main.ts";
 import { startFrontend } from "../../../src/processes/frontend/main.ts";
 import { formatReplica } from "../../../src/processes/replica/format-replica.ts";
 import { startOrderReplica } from "../../../src/processes/replica/main.ts";
-import type { OrderConfig, ProcessEvent, ProcessHost, ProcessStatus } from "../../../src/protocol/process.ts";
+import type { OrderConfig, ProcessEvent, ProcessHost } from "../../../src/protocol/process.ts";
 import type { GroupMember } from "../../../src/protocol/process-events.ts";
 import { bootstrapLog } from "../../../src/replication/external/bootstrap-log.ts";
 import type { SimulatedSystem } from "../faults/nemesis.ts";
@@ -25,15 +25,13 @@ import type { Schedule } from "../machines/schedule.ts";
 import { openEngine } from "../modules/engine.ts";
 import { simulatedClusterName } from "../modules/net.ts";
 import { type Coverage, situationForEvent } from "../world/coverage.ts";
-import { type ProcessEvents, SimProcess } from "../world/process.ts";
-import { Invariants } from "./invariants.ts";
-import { IsolationInvariants } from "./isolation-invariants.ts";
+import { addressesOfRole, type ProcessEvents, SimProcess, simulatedAddress } from "../world/process.ts";
+import { createInvariants, type Invariants } from "./invariants.ts";
+import { createIsolationCheck } from "./isolation-invariants.ts";
 import { OrderReplica } from "./order-replica.ts";
 import type { ReplicaRows } from "./replica-rows.ts";
 
 export interface ClusterEvents extends Pick<ProcessEvents, "died" | "emitted"> {
-  /** Called when the market has violated a guarantee. This ends the simulated run. */
-  broken(error: Error): void;
   /** Runs the features' invariants on a replica's stored rows, and returns the first violation, if any. */
   rowProblem(rows: ReplicaRows): string | undefined;
 }
@@ -52,16 +50,6 @@ interface ClusterOptions {
   /** Added to the configuration of every front-end. */
   readonly frontendSettings: object;
 }
-
-const basePorts = { order: 1_000, catalog: 2_000, frontend: 3_000 } as const;
-type Role = keyof typeof basePorts;
-
-function simulatedAddress(role: Role, id: number): ServiceAddress {
-  return { id, name: `${role}-${id}`, host: "simulated", port: basePorts[role] + id };
-}
-
-const addressesOfRole = (role: Role, count: number): ServiceAddress[] =>
-  Array.from({ length: count }, (_, i) => simulatedAddress(role, i + 1));
 
 /**
  * Draws a market definition with few items, small stocks and low limits, so that orders compete and some are refused.
@@ -113,7 +101,7 @@ export class SimCluster implements SimulatedSystem {
   readonly #logSettings: Pick<OrderConfig, "segmentBytes" | "keptLogBytes" | "archive">;
   readonly #events: ClusterEvents;
   readonly #invariants: Invariants;
-  readonly #isolationInvariants: IsolationInvariants;
+  readonly #checkIsolation: () => void;
   readonly #highestPosition = { value: 0 };
   /**
    * The processes that have stopped with an error since the external engine lost the log, or `undefined` if it has not
@@ -137,7 +125,7 @@ export class SimCluster implements SimulatedSystem {
     this.coverage = coverage;
     this.hasEngine = hasEngine;
     this.#events = events;
-    this.#invariants = new Invariants(events.broken, events.rowProblem);
+    this.#invariants = createInvariants(schedule, events.rowProblem);
     this.definition = drawMarketDefinition(schedule);
     const items = [...this.definition.items, ...otherItems];
     const market = { ...this.definition, items, ...(locations.length > 0 && { locations }) };
@@ -156,7 +144,7 @@ export class SimCluster implements SimulatedSystem {
       ...(archive && { ...archive, archive: { location: "/archive", keepDays: 1, data: "/data" } }),
     };
     this.#replicas = bootstrapIds.map((self) => this.#newReplica(self));
-    this.#isolationInvariants = new IsolationInvariants(network, [...this.#replicas], events.broken);
+    this.#checkIsolation = createIsolationCheck(network, [...this.#replicas]);
     const cluster = simulatedClusterName;
     const common = (self: ServiceAddress) => {
       return { name: self.name, id: self.id, cluster, orders: this.#addresses, listen: self };
@@ -228,8 +216,7 @@ export class SimCluster implements SimulatedSystem {
 
   #checkInvariants(): void {
     for (const replica of this.#replicas) this.#invariants.check(replica);
-    if (this.#lastReplicaId === this.#bootstrapIds.length && !this.hasEngine)
-      this.#isolationInvariants.check();
+    if (this.#lastReplicaId === this.#bootstrapIds.length && !this.hasEngine) this.#checkIsolation();
     this.schedule.after(invariantCheckIntervalMs, () => this.#checkInvariants());
   }
 
@@ -292,11 +279,15 @@ export class SimCluster implements SimulatedSystem {
   }
 
   /**
-   * The members according to the leader's log, or `undefined` if there is no leader, or its last membership change is
-   * not committed.
+   * The members according to the leader with the highest term, or `undefined` if there is no leader, or its last
+   * membership change is not committed.
    */
   committedMembers(): readonly GroupMember[] | undefined {
-    return committedMembersOf(this.#replicas.map(({ process: { running } }) => running?.status()));
+    const statuses = this.#replicas.flatMap(({ process }) => process.running?.status() ?? []);
+    const [newest] = statuses
+      .filter(({ state }) => state === "leader")
+      .sort((a, b) => (b.term ?? 0) - (a.term ?? 0));
+    return newest?.membersCommitted === true ? present(newest.members, "a leader's members") : undefined;
   }
 
   #announceReplicas(): void {
@@ -373,7 +364,7 @@ export class SimCluster implements SimulatedSystem {
       refused: (process, error) => {
         this.replicaAt(process.machine)?.disk.die();
         if (this.#failedSinceLogLoss !== undefined) this.#failedSinceLogLoss.add(process);
-        else this.#events.broken(new Error(`${process.name} cannot be started: ${error.message}`));
+        else this.schedule.fail(new Error(`${process.name} cannot be started: ${error.message}`));
       },
       highestPosition: this.#highestPosition,
     };
@@ -407,19 +398,4 @@ export class SimCluster implements SimulatedSystem {
 function describeEvent({ kind, ...facts }: ProcessEvent): string {
   const values = Object.entries(facts).map(([name, value]) => `${name} ${JSON.stringify(value)}`);
   return [`*${kind}*`, ...values].join(" ");
-}
-
-/**
- * The Raft group's members according to the leader with the highest term. Returns `undefined` if there is no leader, or
- * its last membership change is not committed.
- */
-function committedMembersOf(
-  statuses: readonly (ProcessStatus | undefined)[],
-): readonly GroupMember[] | undefined {
-  const leading = statuses.filter((status) => status?.state === "leader");
-  const newest = leading.reduce<ProcessStatus | undefined>(
-    (best, one) => ((one?.term ?? 0) > (best?.term ?? -1) ? one : best),
-    undefined,
-  );
-  return newest?.membersCommitted === true ? present(newest.members, "a leader's members") : undefined;
 }

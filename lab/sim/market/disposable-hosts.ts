@@ -30,119 +30,112 @@ const supervisorPollMs = 500;
 /** A supervisor restores a replica that has waited this long for a peer's state. */
 const restoreAfterMs = 3_000;
 
-export class DisposableHosts {
-  readonly #cluster: SimCluster;
-  readonly #nemesis: Nemesis;
-  readonly #archive: SimArchive;
-  readonly #keptBytes: number;
-  readonly #reached: (situation: (typeof situations)[number]) => void;
+export function watchDisposableHosts(
+  cluster: SimCluster,
+  nemesis: Nemesis,
+  seed: number,
+  hasFaults: boolean,
+) {
+  const { schedule } = cluster;
+  const archive = new SimArchive(cluster, hasFaults);
+  const keptBytes = keptLogBytesWithArchive(seed);
+  const reached = cluster.coverage.declare(situations);
   /** The log's base after the last trim that was allowed to pass the archive. */
-  #trimmedBeyondBound = 0;
-  #isSupervising = true;
+  let trimmedBeyondBound = 0;
+  let isSupervising = true;
+  watchTrims(checkTrim);
+  supervise(new Map());
 
-  constructor(cluster: SimCluster, nemesis: Nemesis, seed: number, hasFaults: boolean) {
-    this.#cluster = cluster;
-    this.#nemesis = nemesis;
-    this.#archive = new SimArchive(cluster, hasFaults);
-    this.#keptBytes = keptLogBytesWithArchive(seed);
-    this.#reached = cluster.coverage.declare(situations);
-    watchTrims((record) => this.#checkTrim(record));
-    this.#supervise(new Map());
-  }
-
-  /** Loses all hosts within the next `ms`, and then again at random, until the nemesis ends. */
-  startFaults(ms: number): void {
-    const { schedule } = this.#cluster;
-    const loseAfter = (delayMs: number): void =>
-      this.#nemesis.later(delayMs, () => {
-        if (!this.#isLossSurvivable) return loseAfter(supervisorPollMs);
-        this.#loseAllHosts();
-        loseAfter(schedule.random() * schedule.pick([2 * restoreAfterMs, ms, ms]));
-      });
-    // Not too early: until the first trim, the engine alone is the whole market.
-    loseAfter(ms * (0.4 + 0.6 * schedule.random()));
-  }
-
-  endFaults(): void {
-    this.#archive.hasOutages = false;
-  }
-
-  /** Ends the restores from the archive. */
-  stopSupervising(): void {
-    this.#isSupervising = false;
-  }
-
-  #checkTrim({ base, bytes, baseBytes }: LogRecord): void {
-    const { restorableIndex } = this.#archive;
+  function checkTrim({ base, bytes, baseBytes }: LogRecord): void {
+    const { restorableIndex } = archive;
     if (base.index <= restorableIndex) return;
-    if (bytes - baseBytes > this.#keptBytes) {
-      this.#trimmedBeyondBound = base.index;
-      this.#reached("the log was trimmed beyond the archive, because it exceeded its bound");
+    if (bytes - baseBytes > keptBytes) {
+      trimmedBeyondBound = base.index;
+      reached("the log was trimmed beyond the archive, because it exceeded its bound");
       return;
     }
     const message = `the log was trimmed through entry ${base.index}, but the archive restores only ${restorableIndex}`;
-    this.#cluster.schedule.fail(new Error(message));
+    schedule.fail(new Error(message));
   }
 
   /** Whether the guarantee's bound is kept, also by a trim that is still on its way to the engine. */
-  get #isLossSurvivable(): boolean {
-    return this.#trimmedBeyondBound <= this.#archive.restorableIndex && engineLogBytes() <= this.#keptBytes;
+  function isLossSurvivable(): boolean {
+    return trimmedBeyondBound <= archive.restorableIndex && engineLogBytes() <= keptBytes;
   }
 
-  #loseAllHosts(): void {
-    const cluster = this.#cluster;
-    const { schedule } = cluster;
+  function loseAllHosts(): void {
     const lost = [...cluster.replicas];
     schedule.trace(() => "== all hosts lose their disks");
-    this.#reached("all hosts lost their disks");
+    reached("all hosts lost their disks");
     if (lost.every(({ disk }) => disk.store.rows.flushed === 0))
-      this.#reached("all hosts lost their disks again before they had recovered");
+      reached("all hosts lost their disks again before they had recovered");
     for (const machine of cluster.machines) {
       if (schedule.chance(0.5)) cluster.losePower(machine);
       else cluster.kill(machine);
-      this.#nemesis.restartAfter(machine, this.#nemesis.drawDurationMs(300, 3_000));
+      nemesis.restartAfter(machine, nemesis.drawDurationMs(300, 3_000));
     }
     for (const { disk } of lost) disk.loseEverything();
     cluster.forgetHighestPosition();
     if (schedule.chance(0.6)) return;
-    this.#reached("new hosts replaced all others");
+    reached("new hosts replaced all others");
     for (const replica of lost) cluster.addReplica(() => cluster.removeReplica(replica));
   }
 
   /** `waitedMs` says how long each replica has been waiting for a state. */
-  #supervise(waitedMs: ReadonlyMap<OrderReplica, number>): void {
-    const { schedule } = this.#cluster;
+  function supervise(waitedMs: ReadonlyMap<OrderReplica, number>): void {
     schedule.after(supervisorPollMs, () => {
-      if (!this.#isSupervising) return;
+      if (!isSupervising) return;
       const waiting = new Map<OrderReplica, number>();
-      for (const replica of this.#cluster.replicas) {
+      for (const replica of cluster.replicas) {
         if (replica.process.running?.status().awaits !== "state") continue;
         const ms = (waitedMs.get(replica) ?? 0) + supervisorPollMs;
-        if (ms >= restoreAfterMs && this.#canRestore) this.#restore(replica);
+        if (ms >= restoreAfterMs && canRestore()) restore(replica);
         else waiting.set(replica, ms);
       }
-      this.#supervise(waiting);
+      supervise(waiting);
     });
   }
 
   /** Whether the archive has a state, and the log has not left it behind by exceeding its bound. */
-  get #canRestore(): boolean {
-    const { isReachable, restorableIndex } = this.#archive;
-    return isReachable && restorableIndex >= Math.max(1, this.#trimmedBeyondBound);
+  function canRestore(): boolean {
+    const { isReachable, restorableIndex } = archive;
+    return isReachable && restorableIndex >= Math.max(1, trimmedBeyondBound);
   }
 
-  #restore({ machine, disk }: OrderReplica): void {
-    const { schedule } = this.#cluster;
-    this.#cluster.kill(machine);
-    this.#archive.restore().then(
+  function restore({ machine, disk }: OrderReplica): void {
+    cluster.kill(machine);
+    archive.restore().then(
       (rows) => {
         schedule.trace(() => `${machine.name} is restored from the archive, through entry ${rows.flushed}`);
-        this.#reached("a replica was restored from the archive");
+        reached("a replica was restored from the archive");
         disk.loseEverything();
         disk.store.rows = rows;
-        this.#nemesis.restartAfter(machine, schedule.random() * 1_000);
+        nemesis.restartAfter(machine, schedule.random() * 1_000);
       },
       (error: unknown) => schedule.fail(error),
     );
   }
+
+  return {
+    /** Loses all hosts within the next `ms`, and then again at random, until the nemesis ends. */
+    startFaults(ms: number): void {
+      const loseAfter = (delayMs: number): void =>
+        nemesis.later(delayMs, () => {
+          if (!isLossSurvivable()) return loseAfter(supervisorPollMs);
+          loseAllHosts();
+          loseAfter(schedule.random() * schedule.pick([2 * restoreAfterMs, ms, ms]));
+        });
+      // Not too early: until the first trim, the engine alone is the whole market.
+      loseAfter(ms * (0.4 + 0.6 * schedule.random()));
+    },
+
+    endFaults(): void {
+      archive.hasOutages = false;
+    },
+
+    /** Ends the restores from the archive. */
+    stopSupervising(): void {
+      isSupervising = false;
+    },
+  };
 }

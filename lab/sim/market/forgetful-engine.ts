@@ -70,14 +70,9 @@ export async function loseEngineData({
     schedule.now < end;
     await schedule.run(schedule.now + 200)
   ) {
-    void trade().then((isFilled) => {
-      if (isFilled)
-        schedule.fail(
-          new Error(
-            "the market accepted a new order, but should have stopped, because its log has lost acknowledged orders",
-          ),
-        );
-    });
+    const message =
+      "the market accepted a new order, but should have stopped, because its log has lost acknowledged orders";
+    void trade().then((isFilled) => schedule.expect(!isFilled, () => message));
   }
   await until("the replicas that ran have failed", () =>
     untouched.every(({ process }) => failed.has(process)),

@@ -14,35 +14,34 @@ import type { Digest } from "../../../src/storage/store/port.ts";
 import { type HistoryHeader, type InitialItem, type Operation, placesOrder } from "../../check/history.ts";
 import { loadFeatureParts } from "../../feature-parts.ts";
 import { repeatedlyHangMinorityOfDisks } from "../faults/common-faults.ts";
-import { EngineFailoverFaults } from "../faults/engine-failover-faults.ts";
-import { FailoverFaults, type FailoverHost } from "../faults/failover-faults.ts";
+import { createEngineFailoverFaults, type EngineFailoverFaults } from "../faults/engine-failover-faults.ts";
+import { createFailoverFaults, type FailoverFaults, type FailoverHost } from "../faults/failover-faults.ts";
 import { Nemesis } from "../faults/nemesis.ts";
-import type { Schedule } from "../machines/schedule.ts";
 import { currentMachine } from "../modules/clock.ts";
 import { watchWrites } from "../modules/engine.ts";
 import { resetConnections } from "../modules/net.ts";
 import { raftWatchers } from "../modules/raft-step.ts";
 import type { Coverage } from "../world/coverage.ts";
-import { EngineObserver } from "../world/engine-observer.ts";
-import { FailoverObserver } from "../world/failover-observer.ts";
+import { observeEngine } from "../world/engine-observer.ts";
+import { observeFailovers } from "../world/failover-observer.ts";
 import { judgeByPosition, judgeBySearch } from "../world/judge.ts";
 import { describeProcesses, type SimProcess } from "../world/process.ts";
 import type { SimulatedRun, SimulatedRunOptions, World } from "../world/world.ts";
 import { Clients } from "./clients.ts";
 import { SimCluster } from "./cluster.ts";
-import { DisposableHosts, hasArchive, keptLogBytesWithArchive } from "./disposable-hosts.ts";
+import { hasArchive, keptLogBytesWithArchive, watchDisposableHosts } from "./disposable-hosts.ts";
 import { readDuringFailover } from "./failover-reads.ts";
-import { drawFaultProfile, type MarketFaultProfile } from "./fault-profiles.ts";
+import { drawFaultProfile } from "./fault-profiles.ts";
 import { loseEngineData } from "./forgetful-engine.ts";
-import { MarketFaults } from "./market-faults.ts";
-import { MembershipChanger } from "./membership-changer.ts";
+import { createMarketFaults, type MarketFaults } from "./market-faults.ts";
+import { createMembershipChanger } from "./membership-changer.ts";
 import { hasOldMarket, openOldMarket } from "./old-market.ts";
 import { singleItemOrder } from "./order-requests.ts";
 import { hasStaleCacheScenario, runStaleCacheScenario } from "./overtaken-orders.ts";
 import { readItem, readOrder, searchItems } from "./reads.ts";
 import { replicaRows } from "./replica-rows.ts";
-import { hasRollingUpgrade, oldRules, RollingUpgrade } from "./rolling-upgrade.ts";
-import { Shoppers } from "./shoppers.ts";
+import { hasRollingUpgrade, oldRules, prepareRollingUpgrade } from "./rolling-upgrade.ts";
+import { createShoppers } from "./shoppers.ts";
 import type { Participant, Simulation } from "./simulated-feature.ts";
 
 /**
@@ -100,184 +99,105 @@ const faultFreeStartShare = 0.3;
  */
 const linearizabilitySearchEvery = 5;
 
-export class SimulatedMarketRun implements SimulatedRun {
-  readonly clients: Clients;
-  readonly #options: SimulatedRunOptions;
-  readonly #world: World;
-  readonly #schedule: Schedule;
-  readonly #cluster: SimCluster;
-  readonly #coverage: Coverage;
-  readonly #faults: MarketFaults;
-  readonly #profile: MarketFaultProfile;
-  readonly #nemesis: Nemesis;
-  readonly #membershipChanger: MembershipChanger;
-  readonly #participants: readonly Participant[];
-  readonly #shoppers: Shoppers;
-  readonly #disposableHosts: DisposableHosts | undefined;
-  readonly #upgrade: RollingUpgrade | undefined;
+export function createMarketRun(
+  world: World,
+  coverage: Coverage,
+  options: SimulatedRunOptions,
+): SimulatedRun {
+  const { schedule } = world;
+  const { seed, ms, faults } = options;
+  const otherItems = simulations.flatMap((simulation) => simulation.items?.(seed) ?? []);
+  const locations = simulations.flatMap((simulation) => simulation.locations?.(seed) ?? []);
+  const frontendSettings = Object.assign({}, ...simulations.map((each) => each.frontendSettings?.(seed)));
+  for (const defaults of defaultRuleValues)
+    Object.assign(rulesOf(defaults.version), defaults, ...simulations.map((each) => each.rules?.(seed)));
+  const hasEngine = options.hasEngine === true;
+  const archive = hasEngine && hasArchive(seed) ? { keptLogBytes: keptLogBytesWithArchive(seed) } : undefined;
+  const kind = { hasEngine, archive, otherItems, locations, frontendSettings };
+  const cluster: SimCluster = new SimCluster(world.network, coverage, kind, {
+    rowProblem: (rows) => participants.map((each) => each.problem?.(rows)).find(Boolean),
+    died: (process, error) => onProcessDied(process, error),
+    emitted: ({ machine }, event) => {
+      if (event.kind === "state-changed" && event.state === "leader") upgrade?.onElected();
+      nemesis.maybeInjectSoon(profile.onEvent, () => machine);
+    },
+  });
+  const isUpgraded = faults && !hasEngine && hasRollingUpgrade(seed);
+  const upgrade = isUpgraded ? prepareRollingUpgrade(cluster) : undefined;
+  const membershipChanger = createMembershipChanger(cluster, () => marketFaults.allHealthy);
+  const marketFaults: MarketFaults = createMarketFaults(cluster, () => membershipChanger.isChanging);
+  const profile = drawFaultProfile(seed, cluster, marketFaults, watchFailovers());
+  const nemesis = new Nemesis(cluster, profile);
+  const disposableHosts = archive && watchDisposableHosts(cluster, nemesis, seed, faults);
+  const clients: Clients = new Clients(cluster, {
+    answered: (operation) => onAnswer(operation),
+    sent: (port, orders) => marketFaults.onSent(world.network.machineAt(port), orders),
+  });
+  const scene = { seed, faults, cluster, clients, nemesis };
+  const participants: readonly Participant[] = simulations.map((simulation) =>
+    simulation.join({ ...scene, reached: coverage.declare(simulation.situations) }),
+  );
+  const shoppers = createShoppers(
+    clients,
+    participants.flatMap(({ actions = [] }) => actions),
+  );
 
-  constructor(world: World, coverage: Coverage, options: SimulatedRunOptions) {
-    this.#options = options;
-    this.#world = world;
-    this.#schedule = world.schedule;
-    this.#coverage = coverage;
-    const { seed, faults } = options;
-    const otherItems = simulations.flatMap((simulation) => simulation.items?.(seed) ?? []);
-    const locations = simulations.flatMap((simulation) => simulation.locations?.(seed) ?? []);
-    const frontendSettings = Object.assign({}, ...simulations.map((each) => each.frontendSettings?.(seed)));
-    for (const defaults of defaultRuleValues)
-      Object.assign(rulesOf(defaults.version), defaults, ...simulations.map((each) => each.rules?.(seed)));
-    const hasEngine = options.hasEngine === true;
-    const archive =
-      hasEngine && hasArchive(seed) ? { keptLogBytes: keptLogBytesWithArchive(seed) } : undefined;
-    const kind = { hasEngine, archive, otherItems, locations, frontendSettings };
-    this.#cluster = new SimCluster(world.network, coverage, kind, {
-      broken: (error) => this.#schedule.fail(error),
-      rowProblem: (rows) => this.#participants.map((each) => each.problem?.(rows)).find(Boolean),
-      died: (process, error) => this.#onProcessDied(process, error),
-      emitted: ({ machine }, event) => {
-        if (event.kind === "state-changed" && event.state === "leader") this.#upgrade?.onElected();
-        this.#nemesis.maybeInjectSoon(this.#profile.onEvent, () => machine);
-      },
-    });
-    const isUpgraded = faults && !hasEngine && hasRollingUpgrade(seed);
-    this.#upgrade = isUpgraded ? new RollingUpgrade(this.#cluster) : undefined;
-    this.#membershipChanger = new MembershipChanger(this.#cluster, () => this.#faults.allHealthy);
-    this.#faults = new MarketFaults(this.#cluster, () => this.#membershipChanger.isChanging);
-    this.#profile = drawFaultProfile(seed, this.#cluster, this.#faults, this.#createFailoverFaults());
-    this.#nemesis = new Nemesis(this.#cluster, this.#profile);
-    this.#disposableHosts = archive && new DisposableHosts(this.#cluster, this.#nemesis, seed, faults);
-    this.clients = new Clients(this.#cluster, {
-      answered: (operation) => this.#onAnswer(operation),
-      sent: (port, orders) => this.#faults.onSent(world.network.machineAt(port), orders),
-    });
-    const scene = { seed, faults, cluster: this.#cluster, clients: this.clients, nemesis: this.#nemesis };
-    this.#participants = simulations.map((simulation) =>
-      simulation.join({ ...scene, reached: coverage.declare(simulation.situations) }),
-    );
-    this.#shoppers = new Shoppers(
-      this.clients,
-      this.#participants.flatMap(({ actions = [] }) => actions),
-    );
-  }
-
-  #createFailoverFaults(): FailoverFaults | EngineFailoverFaults {
-    const { frontends, frontendPorts, network, hasEngine } = this.#cluster;
+  function watchFailovers(): FailoverFaults | EngineFailoverFaults {
+    const { frontends, frontendPorts, network } = cluster;
     const host: FailoverHost = {
       holders: frontends.map(({ machine }) => machine),
       resetConnections,
-      stopGracefully: this.#faults.kinds["stop gracefully"],
+      stopGracefully: marketFaults.kinds["stop gracefully"],
       deposed: (connected) => {
         const port = frontendPorts.find((each) => connected.includes(network.machineAt(each)));
-        if (port !== undefined) void readDuringFailover(this.clients, this.#shoppers, port, hasEngine);
+        if (port !== undefined) void readDuringFailover(clients, shoppers, port, hasEngine);
       },
     };
-    return hasEngine
-      ? this.#watchEngine(new EngineFailoverFaults(this.#cluster, host))
-      : this.#watchRaft(new FailoverFaults(this.#cluster, host));
-  }
-
-  #watchEngine(faults: EngineFailoverFaults): EngineFailoverFaults {
-    const observer = new EngineObserver(this.#schedule, this.#coverage, this.#cluster.frontends);
-    watchWrites((write) => {
-      observer.onWrite(write);
-      faults.onWrite(write);
-    });
-    return faults;
-  }
-
-  #watchRaft(faults: FailoverFaults): FailoverFaults {
-    const observer = new FailoverObserver(this.#schedule, this.#coverage);
+    if (hasEngine) {
+      const engineFaults = createEngineFailoverFaults(cluster, host);
+      const observe = observeEngine(schedule, coverage, frontends);
+      watchWrites((write) => {
+        observe(write);
+        engineFaults.onWrite(write);
+      });
+      return engineFaults;
+    }
+    const raftFaults = createFailoverFaults(cluster, host);
+    const observe = observeFailovers(schedule, coverage);
     raftWatchers.add((raft, input) => {
-      observer.onStep(raft, input);
-      faults.onStep(currentMachine(), raft, input);
+      observe(raft, input);
+      raftFaults.onStep(currentMachine(), raft, input);
     });
-    return faults;
+    return raftFaults;
   }
 
-  #onAnswer(operation: Operation): void {
-    this.#faults.onAnswer();
-    this.#nemesis.maybeInjectSoon(this.#profile.onAnswer);
-    for (const participant of this.#participants) participant.answered?.(operation);
+  function onAnswer(operation: Operation): void {
+    marketFaults.onAnswer();
+    nemesis.maybeInjectSoon(profile.onAnswer);
+    for (const participant of participants) participant.answered?.(operation);
     const { number } = operation;
     if (!placesOrder(operation) || number === undefined) return;
-    for (const participant of this.#participants.toReversed())
+    for (const participant of participants.toReversed())
       if (participant.takeOrder?.({ ...operation, number }) === true) return;
   }
 
-  async live(): Promise<void> {
-    const schedule = this.#schedule;
-    const { seed, ms, faults } = this.#options;
-    if (this.#upgrade !== undefined && hasOldMarket(seed))
-      await openOldMarket(this.#cluster, (what, condition) => this.#waitUntil(what, condition));
-    else await this.#cluster.begin();
-    this.#shoppers.start(Math.max(...this.#participants.map(({ slowsShoppers = 1 }) => slowsShoppers)));
-    for (const participant of this.#participants) participant.start?.();
-    if (faults && hasStaleCacheScenario(seed)) {
-      runStaleCacheScenario(this.#cluster, this.clients, this.#shoppers, () => schedule.now >= ms);
-      // Delay the other faults. Most of them end the front-ends' cache leases, and this scenario needs a front-end that
-      // holds a lease.
-      await schedule.run(schedule.now + ms * faultFreeStartShare);
-    }
-    if (faults) {
-      await schedule.run(schedule.now + 2_000 * schedule.random());
-      const isDrawn = seededRandom(seed ^ hungDisksSalt)() < hungDisksShare;
-      // Skip this scenario if log entries are small. The market is then slower than its clients, so orders would miss
-      // the deadline even without a fault.
-      if (isDrawn && !this.#cluster.hasSmallEntries) {
-        const isOver = (): boolean => schedule.now >= ms;
-        repeatedlyHangMinorityOfDisks(this.#cluster, isOver);
-        schedule.after(startupAllowanceMs, () => this.#keepOrderingWithDeadline(isOver));
-      } else {
-        this.#nemesis.start();
-        this.#upgrade?.start(this.#nemesis, this.#faults.kinds["stop gracefully"]);
-        this.#disposableHosts?.startFaults(ms - schedule.now);
-        // Membership changes apply only to the built-in Raft. With an external log engine, the replicas do not vote.
-        if (schedule.chance(membershipChangeShare) && this.#options.hasEngine !== true)
-          this.#membershipChanger.start();
-      }
-    }
-    // Run until the planned end of the fault phase, `ms`. That time may already have passed if the startup was slow.
-    await schedule.run(Math.max(ms, schedule.now));
-    schedule.trace(() => "== end of the fault phase");
-    this.#nemesis.end();
-    this.#membershipChanger.stop();
-    this.#disposableHosts?.endFaults();
-    await this.#awaitRecovery();
-    this.#disposableHosts?.stopSupervising();
-    this.#checkHistory();
-    if (faults && this.#cluster.hasEngine && seededRandom(seed ^ engineLossSalt)() < engineLossShare) {
-      await loseEngineData({
-        cluster: this.#cluster,
-        clients: this.clients,
-        until: (what, condition) => this.#waitUntil(what, condition),
-        agree: () => this.#replicasAgree(),
-      });
-    }
-  }
-
   /** Keeps placing orders until `isOver()`, and fails the run if one is not answered within `orderAnswerTimeoutMs`. */
-  #keepOrderingWithDeadline(isOver: () => boolean): void {
-    const schedule = this.#schedule;
+  function keepOrderingWithDeadline(isOver: () => boolean): void {
     schedule.after(orderEveryMs, () => {
       if (isOver()) return;
-      const placed = this.#placeOrder(schedule.pick(this.#cluster.frontendPorts));
-      schedule.after(orderAnswerTimeoutMs, () => {
-        if (!placed.isAnswered && !isOver())
-          schedule.fail(
-            new Error(
-              `an order got no answer within ${orderAnswerTimeoutMs} ms, although a majority of the replicas have working disks`,
-            ),
-          );
-      });
-      this.#keepOrderingWithDeadline(isOver);
+      const placed = placeOrder(schedule.pick(cluster.frontendPorts));
+      const message = `an order got no answer within ${orderAnswerTimeoutMs} ms, although a majority of the replicas have working disks`;
+      schedule.after(orderAnswerTimeoutMs, () =>
+        schedule.expect(placed.isAnswered || isOver(), () => message),
+      );
+      keepOrderingWithDeadline(isOver);
     });
   }
 
-  #placeOrder(port: number): { readonly isAnswered: boolean } {
+  function placeOrder(port: number): { readonly isAnswered: boolean } {
     const placed = { isAnswered: false };
-    const { name } = this.#schedule.pick(this.#cluster.definition.items);
-    void this.#shoppers.placeOrder(port, singleItemOrder(name, "sell", 1)).then((answer) => {
+    const { name } = schedule.pick(cluster.definition.items);
+    void shoppers.placeOrder(port, singleItemOrder(name, "sell", 1)).then((answer) => {
       placed.isAnswered = answer !== undefined;
     });
     return placed;
@@ -287,63 +207,57 @@ export class SimulatedMarketRun implements SimulatedRun {
    * Handles a process that ended with an error. That is allowed only after an injected disk fault, or if the replica's
    * incarnation number was outdated; the process is then restarted. Any other error fails the run.
    */
-  #onProcessDied({ machine, name }: SimProcess, error: unknown): void {
-    const replica = this.#cluster.replicaAt(machine);
+  function onProcessDied({ machine, name }: SimProcess, error: unknown): void {
+    const replica = cluster.replicaAt(machine);
     // A disk error is an `OperatingFailure` from the log, or a system error with a `code`. It is tolerated only if a
     // disk fault was injected.
     const isOfDisk = error instanceof OperatingFailure || (error instanceof Error && "code" in error);
     if (error instanceof IncarnationOutdated)
-      this.#coverage.reached("a replica had lost count of its incarnations");
+      coverage.reached("a replica had lost count of its incarnations");
     else if (replica?.diskFailed === true && isOfDisk) {
-      this.#coverage.reached("a process ended because of its disk");
+      coverage.reached("a process ended because of its disk");
       replica.diskFailed = false;
     } else {
-      this.#schedule.fail(error instanceof Error ? error : new Error(`${name} ended: ${String(error)}`));
+      schedule.fail(error instanceof Error ? error : new Error(`${name} ended: ${String(error)}`));
       return;
     }
-    this.#nemesis.restartAfter(machine, this.#schedule.random() * 500);
+    nemesis.restartAfter(machine, schedule.random() * 500);
   }
 
-  async #awaitRecovery(): Promise<void> {
-    const { frontendPorts } = this.#cluster;
+  async function awaitRecovery(): Promise<void> {
+    const { frontendPorts } = cluster;
     // With small log entries, the market may commit commands more slowly than the clients send and retry them. The
     // backlog then clears only once the clients stop.
-    if (this.#cluster.hasSmallEntries) await this.#stopClients();
+    if (cluster.hasSmallEntries) await stopClients();
     // Orders must work again at every front-end.
-    const placed = frontendPorts.map((port) => this.#placeOrder(port));
-    await this.#waitUntil("the membership change completes", () => !this.#membershipChanger.isChanging);
+    const placed = frontendPorts.map((port) => placeOrder(port));
+    await waitUntil("the membership change completes", () => !membershipChanger.isChanging);
     const isAnswered = () => placed.every((order) => order.isAnswered);
-    await this.#waitUntil("orders are answered at every front-end", isAnswered);
-    await this.#stopClients();
-    const unfinished = (): string =>
-      this.#participants.flatMap((each) => each.unfinished?.() ?? []).join("\n");
-    await this.#world.runUntil(
-      "all clients finish",
-      recoveryTimeoutMs,
-      () => unfinished() === "",
-      unfinished,
-    );
-    await this.#waitUntil("an upgraded market adopts the new rules", () => this.#upgrade?.isSettled ?? true);
-    await this.#waitUntil("all replicas reach the same state", () => this.#replicasAgree());
-    await this.#verifyStoredStates();
-    await this.#readEverything();
+    await waitUntil("orders are answered at every front-end", isAnswered);
+    await stopClients();
+    const unfinished = (): string => participants.flatMap((each) => each.unfinished?.() ?? []).join("\n");
+    await world.runUntil("all clients finish", recoveryTimeoutMs, () => unfinished() === "", unfinished);
+    await waitUntil("an upgraded market adopts the new rules", () => upgrade?.isSettled ?? true);
+    await waitUntil("all replicas reach the same state", () => replicasAgree());
+    await verifyStoredStates();
+    await readEverything();
   }
 
-  #stopClients(): Promise<void> {
-    this.clients.isStopped = true;
-    return this.#waitUntil("no order is in flight", () => this.clients.isIdle);
+  function stopClients(): Promise<void> {
+    clients.isStopped = true;
+    return waitUntil("no order is in flight", () => clients.isIdle);
   }
 
-  #waitUntil(what: string, condition: () => boolean): Promise<void> {
-    const status = () => describeProcesses(this.#cluster.processes);
-    return this.#world.runUntil(what, recoveryTimeoutMs, condition, status);
+  function waitUntil(what: string, condition: () => boolean): Promise<void> {
+    const status = () => describeProcesses(cluster.processes);
+    return world.runUntil(what, recoveryTimeoutMs, condition, status);
   }
 
   /**
    * Whether all replicas report the same position, state hash and leader, and every catalog has reached that position.
    */
-  #replicasAgree(): boolean {
-    const { replicas, catalogs } = this.#cluster;
+  function replicasAgree(): boolean {
+    const { replicas, catalogs } = cluster;
     const states = replicas.map(({ process }) => process.running?.status());
     const [first] = states;
     if (first === undefined) return false;
@@ -363,12 +277,12 @@ export class SimulatedMarketRun implements SimulatedRun {
    * Makes each replica recompute its state hash and sums from its stored rows, and asserts that they match. Also runs
    * the features' final invariants.
    */
-  async #verifyStoredStates(): Promise<void> {
+  async function verifyStoredStates(): Promise<void> {
     const digests = new Map<string, Digest & { readonly computed: unknown }>();
     // Copy the list, so that a replica that joins during this check is not included.
-    const replicas = [...this.#cluster.replicas];
+    const replicas = [...cluster.replicas];
     const ask = (process: SimProcess, afterMs: number): void => {
-      this.#schedule.runOn(process.machine, afterMs, "timer", () => {
+      schedule.runOn(process.machine, afterMs, "timer", () => {
         void process.running?.digest?.().then(
           (digest) => void digests.set(process.name, digest as Digest),
           (error: unknown) => {
@@ -380,10 +294,10 @@ export class SimulatedMarketRun implements SimulatedRun {
       });
     };
     for (const { process } of replicas) ask(process, 0);
-    await this.#waitUntil("all recompute their states", () => digests.size === replicas.length);
+    await waitUntil("all recompute their states", () => digests.size === replicas.length);
     for (const { process, disk } of replicas) {
       const rows = replicaRows(disk.store.rows);
-      const problem = this.#participants.map((each) => each.finalProblem?.(rows)).find(Boolean);
+      const problem = participants.map((each) => each.finalProblem?.(rows)).find(Boolean);
       assert(problem === undefined, () => `${process.name}: ${problem}`);
     }
     for (const [name, { stored, computed, problems }] of digests) {
@@ -393,33 +307,27 @@ export class SimulatedMarketRun implements SimulatedRun {
   }
 
   /** Read every item at every front-end, and every order: acknowledged orders must exist, and there must be no gap. */
-  async #readEverything(): Promise<void> {
-    const { clients } = this;
-    const { frontendPorts, definition } = this.#cluster;
+  async function readEverything(): Promise<void> {
+    const { frontendPorts, definition } = cluster;
     const client = 1_000_000;
     let open = 1;
-    void Promise.all(this.#participants.flatMap((each) => each.readEverything?.() ?? [])).then(() => open--);
+    void Promise.all(participants.flatMap((each) => each.readEverything?.() ?? [])).then(() => open--);
     /** Retries `ask` until it yields an answer, and passes that answer to `use`. */
     const read = async <T>(ask: () => Promise<T | undefined>, use: (answer: T) => void = () => {}) => {
       open++;
-      let answer = await ask();
-      while (answer === undefined) {
-        await clients.http.wait(digestRetryMs);
-        answer = await ask();
-      }
-      use(answer);
+      use(await clients.http.insist(digestRetryMs, ask));
       open--;
     };
     for (const port of frontendPorts) {
       for (const { name } of clients.items.all) void read(() => readItem(clients, client, port, name));
-      const { name } = this.#schedule.pick(definition.items);
+      const { name } = schedule.pick(definition.items);
       void read(() => searchItems(clients, client, port, name));
     }
     // There may be orders beyond the last acknowledged one, whose replies were lost. So keep reading higher order
     // numbers until one does not exist.
     const readOrders = (number: number): void => {
       const isAcknowledged = number < clients.nextOrderNumber;
-      const port = this.#schedule.pick(frontendPorts);
+      const port = schedule.pick(frontendPorts);
       void read(
         () => readOrder(clients, client, port, number),
         (exists) => {
@@ -429,31 +337,80 @@ export class SimulatedMarketRun implements SimulatedRun {
       );
     };
     for (let number = 0; number <= clients.nextOrderNumber; number++) readOrders(number);
-    await this.#waitUntil("every item and order is read", () => open === 0);
+    await waitUntil("every item and order is read", () => open === 0);
   }
 
-  #checkHistory(): void {
-    const { maxQuantity, maxPerOrder, items } = this.#cluster.wholeDefinition;
-    const ofFeatures: Partial<HistoryHeader> = Object.assign(
-      {},
-      ...this.#participants.map(({ header }) => header),
-    );
-    const owned = this.#participants.flatMap(({ ownItems = [] }) => ownItems);
+  function checkHistory(): void {
+    const { maxQuantity, maxPerOrder, items } = cluster.wholeDefinition;
+    const ofFeatures: Partial<HistoryHeader> = Object.assign({}, ...participants.map(({ header }) => header));
+    const owned = participants.flatMap(({ ownItems = [] }) => ownItems);
     const separate = items.filter(({ name }) => !owned.includes(name));
     const initial = separate.map(({ name, quantity, priceMinor }): InitialItem => {
       return { item: name, quantity, volume: 0, priceMinor };
     });
-    for (const item of this.clients.addedItemNames) initial.push({ item, quantity: 0, volume: 0 });
+    for (const item of clients.addedItemNames) initial.push({ item, quantity: 0, volume: 0 });
     const rules = {
       ...(maxQuantity !== undefined && { maxQuantity }),
       ...(maxPerOrder !== undefined && { maxPerOrder }),
     };
     const history = {
       header: { complete: true, initial, rules, ...ofFeatures },
-      operations: this.clients.history,
+      operations: clients.history,
     };
-    const isSearched = this.#options.seed % linearizabilitySearchEvery === 0;
+    const isSearched = seed % linearizabilitySearchEvery === 0;
     const wrong = judgeByPosition(history) ?? (isSearched ? judgeBySearch(history) : undefined);
     if (wrong !== undefined) throw new Error(wrong);
   }
+
+  return {
+    clients,
+
+    async live(): Promise<void> {
+      if (upgrade !== undefined && hasOldMarket(seed))
+        await openOldMarket(cluster, (what, condition) => waitUntil(what, condition));
+      else await cluster.begin();
+      shoppers.start(Math.max(...participants.map(({ slowsShoppers = 1 }) => slowsShoppers)));
+      for (const participant of participants) participant.start?.();
+      if (faults && hasStaleCacheScenario(seed)) {
+        runStaleCacheScenario(cluster, clients, shoppers, () => schedule.now >= ms);
+        // Delay the other faults. Most of them end the front-ends' cache leases, and this scenario needs a front-end that
+        // holds a lease.
+        await schedule.run(schedule.now + ms * faultFreeStartShare);
+      }
+      if (faults) {
+        await schedule.run(schedule.now + 2_000 * schedule.random());
+        const isDrawn = seededRandom(seed ^ hungDisksSalt)() < hungDisksShare;
+        // Skip this scenario if log entries are small. The market is then slower than its clients, so orders would miss
+        // the deadline even without a fault.
+        if (isDrawn && !cluster.hasSmallEntries) {
+          const isOver = (): boolean => schedule.now >= ms;
+          repeatedlyHangMinorityOfDisks(cluster, isOver);
+          schedule.after(startupAllowanceMs, () => keepOrderingWithDeadline(isOver));
+        } else {
+          nemesis.start();
+          upgrade?.start(nemesis, marketFaults.kinds["stop gracefully"]);
+          disposableHosts?.startFaults(ms - schedule.now);
+          // Membership changes apply only to the built-in Raft. With an external log engine, the replicas do not vote.
+          if (schedule.chance(membershipChangeShare) && !hasEngine) membershipChanger.start();
+        }
+      }
+      // Run until the planned end of the fault phase, `ms`. That time may already have passed if the startup was slow.
+      await schedule.run(Math.max(ms, schedule.now));
+      schedule.trace(() => "== end of the fault phase");
+      nemesis.end();
+      membershipChanger.stop();
+      disposableHosts?.endFaults();
+      await awaitRecovery();
+      disposableHosts?.stopSupervising();
+      checkHistory();
+      if (faults && cluster.hasEngine && seededRandom(seed ^ engineLossSalt)() < engineLossShare) {
+        await loseEngineData({
+          cluster,
+          clients,
+          until: (what, condition) => waitUntil(what, condition),
+          agree: () => replicasAgree(),
+        });
+      }
+    },
+  };
 }

@@ -22,7 +22,6 @@ async function startMarket(world: World, frontendSettings: object) {
   const { schedule, network } = world;
   const kind = { hasEngine: false, otherItems: [], locations: [], frontendSettings };
   const cluster = new SimCluster(network, new Coverage("market"), kind, {
-    broken: (error) => schedule.fail(error),
     died: (_, error) => schedule.fail(error),
     rowProblem: () => undefined,
     emitted() {},

@@ -25,74 +25,54 @@ interface Isolation {
   term: number | undefined;
 }
 
-export class IsolationInvariants {
-  readonly #network: Network;
-  readonly #replicas: readonly OrderReplica[];
-  readonly #reportViolation: (error: Error) => void;
-  readonly #withoutMajority = new Map<OrderReplica, Isolation>();
-  readonly #receivingNothing = new Map<OrderReplica, Isolation>();
+/** Returns a check that no isolated replica still leads, or has increased its term. It must be called regularly. */
+export function createIsolationCheck(network: Network, replicas: readonly OrderReplica[]): () => void {
+  const { schedule } = network;
+  const withoutMajority = new Map<OrderReplica, Isolation>();
+  const receivingNothing = new Map<OrderReplica, Isolation>();
 
-  constructor(network: Network, replicas: readonly OrderReplica[], broken: (error: Error) => void) {
-    this.#network = network;
-    this.#replicas = replicas;
-    this.#reportViolation = broken;
-  }
-
-  /** Checks that no isolated replica still leads, or has increased its term. It must be called regularly. */
-  check(): void {
-    for (const replica of this.#replicas) {
-      this.#checkLeader(replica);
-      this.#checkTerm(replica);
-    }
-  }
-
-  #checkLeader(replica: OrderReplica): void {
-    const answering = this.#replicas.filter(
-      (other) =>
-        other === replica || (this.#canReceiveFrom(replica, other) && this.#canReceiveFrom(other, replica)),
+  function checkLeader(replica: OrderReplica): void {
+    const answering = replicas.filter(
+      (other) => other === replica || (canReceiveFrom(replica, other) && canReceiveFrom(other, replica)),
     );
-    const isCut = answering.length * 2 <= this.#replicas.length;
-    const isolation = this.#trackIsolation(this.#withoutMajority, replica, isCut, stepDownWithinMs);
+    const isCut = answering.length * 2 <= replicas.length;
+    const isolation = trackIsolation(withoutMajority, replica, isCut, stepDownWithinMs);
     if (isolation === undefined || !replica.leads) return;
-    const ms = Math.round(this.#network.schedule.now - isolation.since);
-    this.#reportViolation(
+    const ms = Math.round(schedule.now - isolation.since);
+    schedule.fail(
       new Error(`${replica.process.name} still leads after ${ms} ms without a reachable majority`),
     );
   }
 
-  #checkTerm(replica: OrderReplica): void {
-    const isDeaf = this.#replicas.every(
-      (other) => other === replica || !this.#canReceiveFrom(replica, other),
-    );
-    const isolation = this.#trackIsolation(this.#receivingNothing, replica, isDeaf, termSettlesAfterMs);
+  function checkTerm(replica: OrderReplica): void {
+    const isDeaf = replicas.every((other) => other === replica || !canReceiveFrom(replica, other));
+    const isolation = trackIsolation(receivingNothing, replica, isDeaf, termSettlesAfterMs);
     const term = replica.process.running?.status().term;
     if (isolation === undefined || term === undefined) return;
     isolation.term ??= term;
-    if (term === isolation.term) return;
-    const { name } = replica.process;
-    this.#reportViolation(
-      new Error(
-        `${name} should stay in the same term while it cannot receive messages, but went from term ${isolation.term} to ${term}`,
-      ),
+    schedule.expect(
+      term === isolation.term,
+      () =>
+        `${replica.process.name} should stay in the same term while it cannot receive messages, but went from term ${isolation.term} to ${term}`,
     );
   }
 
-  #canReceiveFrom({ machine }: OrderReplica, from: OrderReplica): boolean {
-    return !this.#network.isCut(from.machine, machine);
+  function canReceiveFrom({ machine }: OrderReplica, from: OrderReplica): boolean {
+    return !network.isCut(from.machine, machine);
   }
 
   /**
    * Tracks how long the replica has been cut off from its peers. Returns the tracked state once that has lasted for
    * `ms` plus the longest message delay, without interruption. Until then it returns `undefined`.
    */
-  #trackIsolation(
+  function trackIsolation(
     of: Map<OrderReplica, Isolation>,
     replica: OrderReplica,
     isIsolated: boolean,
     ms: number,
   ): Isolation | undefined {
     const { machine } = replica;
-    const { schedule, slowestMs, healCount: heals } = this.#network;
+    const { slowestMs, healCount: heals } = network;
     if (!isIsolated || !machine.isRunning || machine.isPaused) {
       of.delete(replica);
       return undefined;
@@ -103,4 +83,11 @@ export class IsolationInvariants {
     of.set(replica, { since: schedule.now, mark, term: undefined });
     return undefined;
   }
+
+  return () => {
+    for (const replica of replicas) {
+      checkLeader(replica);
+      checkTerm(replica);
+    }
+  };
 }

@@ -81,66 +81,39 @@ interface SendTrigger {
   readonly act: (frontend: Machine, leader: Machine) => void;
 }
 
-export class MarketFaults {
-  readonly #cluster: SimCluster;
-  /** Whether a membership change is in progress. */
-  readonly #isMembershipChanging: () => boolean;
+export type MarketFaults = ReturnType<typeof createMarketFaults>;
+
+export function createMarketFaults(cluster: SimCluster, isMembershipChanging: () => boolean) {
+  const { schedule, coverage, network, replicas, frontends, catalogs } = cluster;
   /** Replicas that may lack acknowledged data. */
-  readonly #damagedReplicas = new Set<OrderReplica>();
-  readonly #actionsOnNextAnswer: (() => void)[] = [];
-  #sendTrigger: SendTrigger | undefined;
+  const damagedReplicas = new Set<OrderReplica>();
+  const actionsOnNextAnswer: (() => void)[] = [];
+  let sendTrigger: SendTrigger | undefined;
 
-  constructor(cluster: SimCluster, isChanging: () => boolean) {
-    this.#cluster = cluster;
-    this.#isMembershipChanging = isChanging;
-  }
-
-  /** Whether every replica is intact, which means that all injected data losses have been repaired. */
-  get allHealthy(): boolean {
-    return this.#damagedReplicas.size === 0;
-  }
-
-  /** Called when a client was told the result of its order. */
-  onAnswer(): void {
-    for (const act of this.#actionsOnNextAnswer.splice(0)) act();
-  }
-
-  /** Called when a client sends `orders` orders in one request to this front-end. */
-  onSent(frontend: Machine, orders: number): void {
-    const waiting = this.#sendTrigger;
-    if (waiting === undefined || orders < waiting.orders) return;
-    const leader = this.#cluster.replicas.find(({ leads }) => leads)?.machine;
-    if (leader === undefined) return;
-    this.#sendTrigger = undefined;
-    waiting.act(frontend, leader);
-  }
-
-  readonly kinds = {
-    "lose power": (nemesis, machine) => this.#losePower(nemesis, machine),
+  const kinds = {
+    "lose power": (nemesis, machine) => losePower(nemesis, machine),
 
     "lose all power": (nemesis, machine) => {
-      const { schedule, coverage } = this.#cluster;
-      if (!schedule.chance(nemesis.profile.all)) return this.#losePower(nemesis, machine);
+      if (!schedule.chance(nemesis.profile.all)) return losePower(nemesis, machine);
       coverage.reached("all order machines lost their power at once");
-      this.#loseAllPower(nemesis);
+      loseAllPower(nemesis);
     },
 
-    "stop gracefully": (nemesis, machine) => this.#stopGracefully(nemesis, machine),
+    "stop gracefully": (nemesis, machine) => stopGracefully(nemesis, machine),
 
     /**
      * This fault exposes a new leader that does not wait for its predecessor's cache leases to expire. First some
      * front-ends are cut off, and keep answering from their caches. Then the leader is stopped gracefully.
      */
     "resign under a lease": (nemesis) => {
-      const { schedule, network, frontends, machines } = this.#cluster;
       const act = (ordering: Machine, leader: Machine): void =>
         nemesis.later(0, () => {
           const others = frontends.map(machineOf).filter((machine) => machine !== ordering);
-          network.partition(others, machines);
-          this.#stopGracefully(nemesis, leader);
+          network.partition(others, cluster.machines);
+          stopGracefully(nemesis, leader);
           nemesis.later(600 + schedule.random() * 600, () => network.heal());
         });
-      this.#sendTrigger = { orders: 1, act };
+      sendTrigger = { orders: 1, act };
     },
 
     /**
@@ -149,17 +122,15 @@ export class MarketFaults {
      * does not learn of its successor.
      */
     "cut leader from engine": (nemesis) => {
-      const { schedule, network, replicas, frontends, machines } = this.#cluster;
       const leader = replicas.find(({ leads }) => leads)?.machine;
       if (leader === undefined) return;
       const cutMs = 2_000 + schedule.random() * 1_000;
       cutFromEngine(leader, cutMs);
-      network.partition([leader, schedule.pick(frontends).machine], machines);
+      network.partition([leader, schedule.pick(frontends).machine], cluster.machines);
       nemesis.later(cutMs, () => network.heal());
     },
 
     "delay and isolate": (nemesis) => {
-      const { schedule, coverage, network, frontends } = this.#cluster;
       const { machine } = schedule.pick(frontends);
       // Slow the front-end's link, so that its last lease renewal arrives late.
       coverage.reached("a machine that was slow to reach was cut off");
@@ -168,13 +139,12 @@ export class MarketFaults {
       // expire.
       const act = (): void => nemesis.later(0, () => commonFaults.isolate(nemesis, machine));
       nemesis.later(schedule.random() * 600, () => {
-        this.#sendTrigger = { orders: 1, act };
+        sendTrigger = { orders: 1, act };
       });
     },
 
     "fail sync": (_, machine) => {
-      const { schedule, coverage } = this.#cluster;
-      const replica = this.#replicaAt(machine);
+      const replica = replicaAt(machine);
       coverage.reached("a sync failed");
       replica.diskFailed = true;
       if (schedule.chance(0.2)) replica.disk.store.failsToWrite = true;
@@ -187,11 +157,10 @@ export class MarketFaults {
      * syncs fail for one order, and the power fails as soon as that order is answered.
      */
     "fail all syncs": (nemesis) => {
-      const { coverage, replicas } = this.#cluster;
-      const losePower = (): void => {
+      const cutPower = (): void => {
         const failing = replicas.filter(({ disk }) => disk.willFail);
-        if (failing.length * 2 > replicas.length) this.#actionsOnNextAnswer.push(losePower);
-        else nemesis.later(0, () => this.#loseAllPower(nemesis));
+        if (failing.length * 2 > replicas.length) actionsOnNextAnswer.push(cutPower);
+        else nemesis.later(0, () => loseAllPower(nemesis));
       };
       const fail = (): void => {
         coverage.reached("all syncs failed, and then all power");
@@ -199,15 +168,14 @@ export class MarketFaults {
           replica.diskFailed = true;
           replica.disk.failNext("fdatasync");
         }
-        this.#actionsOnNextAnswer.push(losePower);
+        actionsOnNextAnswer.push(cutPower);
       };
-      this.#sendTrigger = { orders: 1, act: () => nemesis.later(0, fail) };
+      sendTrigger = { orders: 1, act: () => nemesis.later(0, fail) };
     },
 
     "fill disk": (_, machine) => {
-      const { schedule, coverage, replicas } = this.#cluster;
       coverage.reached("a disk was full");
-      const targets = schedule.chance(0.2) ? [...replicas] : [this.#replicaAt(machine)];
+      const targets = schedule.chance(0.2) ? [...replicas] : [replicaAt(machine)];
       for (const { disk } of targets) {
         disk.setFreeBytes(schedule.pick([0, 10_000, 100_000]));
         if (schedule.chance(0.5)) disk.store.full = true;
@@ -217,14 +185,13 @@ export class MarketFaults {
       });
     },
 
-    "flip bit": (nemesis, machine) => this.#damageLater(nemesis, machine, diskDamages.flipBit),
-    "cut log": (nemesis, machine) => this.#damageLater(nemesis, machine, diskDamages.cutLog),
-    "lose log": (nemesis, machine) => this.#damageLater(nemesis, machine, diskDamages.loseLog),
-    "damage database": (nemesis, machine) => this.#damageLater(nemesis, machine, diskDamages.damageDatabase),
-    "empty disk": (nemesis, machine) => this.#damageLater(nemesis, machine, diskDamages.emptyDisk),
+    "flip bit": (nemesis, machine) => damageLater(nemesis, machine, diskDamages.flipBit),
+    "cut log": (nemesis, machine) => damageLater(nemesis, machine, diskDamages.cutLog),
+    "lose log": (nemesis, machine) => damageLater(nemesis, machine, diskDamages.loseLog),
+    "damage database": (nemesis, machine) => damageLater(nemesis, machine, diskDamages.damageDatabase),
+    "empty disk": (nemesis, machine) => damageLater(nemesis, machine, diskDamages.emptyDisk),
 
     "jump clock": (_, machine) => {
-      const { schedule, coverage } = this.#cluster;
       coverage.reached("a wall clock jumped");
       machine.shiftWallClock((schedule.random() - 0.5) * schedule.pick([1_000, 1e6, 1e9]));
     },
@@ -235,7 +202,6 @@ export class MarketFaults {
      * the lagging replicas come back.
      */
     "break quorum overlap": (nemesis) => {
-      const { schedule, coverage, network, replicas } = this.#cluster;
       coverage.reached("some fell behind, and one of those that had not was to forget");
       const order = new Map(replicas.map((one) => [one, one.leads ? -1 : schedule.random()]));
       const holding = replicas.toSorted((a, b) => (order.get(a) ?? 0) - (order.get(b) ?? 0));
@@ -250,14 +216,14 @@ export class MarketFaults {
       if (faulty !== undefined && schedule.chance(0.5)) faulty.disk.times.slowness = 20;
       const strike = (): void => {
         const soon = (act: () => void): void => nemesis.later(schedule.random() * togetherMs, act);
-        if (faulty !== undefined) soon(() => nemesis.inject(this.#drawDataLossFault(), faulty.machine));
+        if (faulty !== undefined) soon(() => nemesis.inject(drawDataLossFault(), faulty.machine));
         for (const { machine } of holding) soon(() => nemesis.kill(machine, awayMs));
         soon(() => network.heal());
         nemesis.later(togetherMs, () => faulty?.disk.recover());
       };
       nemesis.later(schedule.random() * schedule.pick([100, 600, 2_500]), () => {
         if (schedule.chance(0.5)) strike();
-        else this.#actionsOnNextAnswer.push(strike);
+        else actionsOnNextAnswer.push(strike);
       });
     },
 
@@ -267,13 +233,12 @@ export class MarketFaults {
      * two resume, they must not answer from stale state.
      */
     "pause isolated leader": (nemesis) => {
-      const { schedule, coverage, network, replicas, frontends, catalogs, machines } = this.#cluster;
       const leader = replicas.find(({ leads }) => leads)?.machine;
       if (leader === undefined) return;
       coverage.reached("a leader or its front-end slept while others went on");
       const frontend = schedule.pick(frontends).machine;
       const apart = catalogs.map(machineOf).filter(() => schedule.chance(0.5));
-      network.partition([leader, frontend, ...apart], machines);
+      network.partition([leader, frontend, ...apart], cluster.machines);
       const asleepMs = 500 + schedule.random() * schedule.pick([500, 2_000]);
       for (const machine of schedule.pick([[leader], [frontend], [leader, frontend]]))
         nemesis.later(schedule.random() * 100, () => nemesis.pause(machine, asleepMs));
@@ -285,14 +250,13 @@ export class MarketFaults {
      * front-end, which would otherwise send the rest to the next leader.
      */
     "interrupt batch": (nemesis) => {
-      const { schedule, coverage } = this.#cluster;
       const act = (frontend: Machine, leader: Machine): void =>
         nemesis.later(schedule.random() * schedule.pick([5, 30, 150]), () => {
           coverage.reached("a front-end and the leader died during a batch");
           nemesis.kill(frontend);
           nemesis.kill(leader);
         });
-      this.#sendTrigger = { orders: largeBatchOrders, act };
+      sendTrigger = { orders: largeBatchOrders, act };
     },
 
     /**
@@ -301,7 +265,6 @@ export class MarketFaults {
      * still hears the leader, but the leader hears no follower, and steps down.
      */
     "lose answers": (nemesis) => {
-      const { schedule, coverage, network, replicas } = this.#cluster;
       const act = (frontend: Machine, leader: Machine): void => {
         if (nemesis.isOver) return;
         coverage.reached("a front-end did not hear for long what became of its orders");
@@ -313,7 +276,7 @@ export class MarketFaults {
         }
         nemesis.later(requestTimeouts.deadlineMs + schedule.random() * 4_000, () => network.heal());
       };
-      this.#sendTrigger = { orders: 1, act };
+      sendTrigger = { orders: 1, act };
     },
 
     /**
@@ -322,7 +285,6 @@ export class MarketFaults {
      * the stale replica to copy from.
      */
     "offer stale copy": (nemesis) => {
-      const { schedule, coverage, network, replicas } = this.#cluster;
       const followers = replicas.filter(({ leads }) => !leads);
       if (followers.length === replicas.length || followers.length < 2) return;
       const behind = schedule.pick(followers);
@@ -332,7 +294,7 @@ export class MarketFaults {
       nemesis.later(2_000 + schedule.random() * 6_000, () => {
         network.heal();
         network.partition([behind.machine, needy.machine], all);
-        if (this.#damageDisk(nemesis, needy, diskDamages.damageDatabase, schedule.random() * 300))
+        if (damageDisk(nemesis, needy, diskDamages.damageDatabase, schedule.random() * 300))
           coverage.reached("a database was lost while another replica was behind");
         nemesis.later(1_000 + schedule.random() * 4_000, () => network.heal());
       });
@@ -344,25 +306,22 @@ export class MarketFaults {
    * kill. After disk damage the replica restarts quickly, while the other replicas are still down and cannot help it to
    * recover.
    */
-  #drawDataLossFault(): Fault {
-    const { schedule } = this.#cluster;
+  function drawDataLossFault(): Fault {
     const { flipBit, cutLog, loseLog, emptyDisk } = diskDamages;
     const act = schedule.pick([flipBit, cutLog, cutLog, loseLog, emptyDisk]);
     const forget: Fault = (nemesis, machine) => {
-      this.#damageDisk(nemesis, this.#replicaAt(machine), act, schedule.random() * 200);
+      damageDisk(nemesis, replicaAt(machine), act, schedule.random() * 200);
     };
-    const power = this.kinds["lose power"];
+    const power = kinds["lose power"];
     return schedule.pick([power, power, forget, forget, forget, commonFaults.kill]);
   }
 
-  #replicaAt(machine: Machine): OrderReplica {
-    const { replicas, schedule } = this.#cluster;
+  function replicaAt(machine: Machine): OrderReplica {
     return replicas.find((replica) => replica.machine === machine) ?? schedule.pick(replicas);
   }
 
-  #stopGracefully(nemesis: Nemesis, machine: Machine): void {
-    const { schedule, coverage } = this.#cluster;
-    const running = this.#cluster.processAt(machine)?.running;
+  function stopGracefully(nemesis: Nemesis, machine: Machine): void {
+    const running = cluster.processAt(machine)?.running;
     if (running === undefined || machine.isPaused) return;
     coverage.reached("a process was stopped in order and started again");
     const { generation } = machine;
@@ -381,33 +340,32 @@ export class MarketFaults {
     schedule.after(5_000, end);
   }
 
-  #losePower(nemesis: Nemesis, machine: Machine): void {
+  function losePower(nemesis: Nemesis, machine: Machine): void {
     if (!machine.hasPower) return;
-    this.#cluster.coverage.reached("a machine lost its power");
-    this.#cluster.losePower(machine);
+    coverage.reached("a machine lost its power");
+    cluster.losePower(machine);
     nemesis.restartAfter(machine, 20 + nemesis.drawDurationMs(300, 3_000, 20_000));
   }
 
-  #loseAllPower(nemesis: Nemesis): void {
-    for (const { machine } of this.#cluster.replicas) this.#losePower(nemesis, machine);
+  function loseAllPower(nemesis: Nemesis): void {
+    for (const { machine } of replicas) losePower(nemesis, machine);
   }
 
   /**
    * Damages a replica's disk. Sometimes it first blocks the replica's database writes for a while, so that entries lost
    * from the log are not in the database either.
    */
-  #damageLater(nemesis: Nemesis, machine: Machine, act: DiskDamage): void {
-    const { schedule } = this.#cluster;
-    const replica = this.#replicaAt(machine);
+  function damageLater(nemesis: Nemesis, machine: Machine, act: DiskDamage): void {
+    const replica = replicaAt(machine);
     const { store } = replica.disk;
     if (!schedule.chance(0.3)) {
-      this.#damageDisk(nemesis, replica, act);
+      damageDisk(nemesis, replica, act);
       return;
     }
     store.full = true;
     schedule.after(schedule.random() * 1_000, () => {
       store.full = false;
-      if (!nemesis.isOver) this.#damageDisk(nemesis, replica, act);
+      if (!nemesis.isOver) damageDisk(nemesis, replica, act);
     });
   }
 
@@ -415,26 +373,24 @@ export class MarketFaults {
    * Stops the replica, damages its disk with `act`, and restarts it after `downMs`. Returns false, and does nothing, if
    * a majority might then lack acknowledged data.
    */
-  #damageDisk(
+  function damageDisk(
     nemesis: Nemesis,
     replica: OrderReplica,
     act: DiskDamage,
     downMs = nemesis.drawDurationMs(100, 2_000, 15_000),
   ): boolean {
-    const { schedule, replicas } = this.#cluster;
-    const lacking = new Set([...this.#damagedReplicas, replica]).size;
+    const lacking = new Set([...damagedReplicas, replica]).size;
     // Skip a replica that was removed since it was chosen. Also damage no disk during a membership change, because the
     // number of replicas needed for a majority may be about to grow.
-    if (!replicas.includes(replica) || this.#isMembershipChanging() || lacking * 2 >= replicas.length)
-      return false;
-    this.#damagedReplicas.add(replica);
-    this.#awaitRepair(replica, 0);
+    if (!replicas.includes(replica) || isMembershipChanging() || lacking * 2 >= replicas.length) return false;
+    damagedReplicas.add(replica);
+    awaitRepair(replica, 0);
     // Stop the process first, because a replica detects damage only when it starts.
-    if (schedule.chance(0.5)) this.#cluster.losePower(replica.machine);
-    else this.#cluster.kill(replica.machine);
+    if (schedule.chance(0.5)) cluster.losePower(replica.machine);
+    else cluster.kill(replica.machine);
     const wasDamaged = replica.mustRecover;
     replica.mustRecover = false;
-    act(replica, this.#cluster);
+    act(replica, cluster);
     // If the disk was already damaged, the new damage may hide the earlier one. So do not require the replica to report
     // damage at its next start.
     if (wasDamaged) replica.mustRecover = false;
@@ -442,12 +398,36 @@ export class MarketFaults {
     return true;
   }
 
-  #awaitRepair(replica: OrderReplica, wholeMs: number): void {
-    this.#cluster.schedule.after(repairPollMs, () => {
+  function awaitRepair(replica: OrderReplica, wholeMs: number): void {
+    schedule.after(repairPollMs, () => {
       const status = replica.process.running?.status();
       const isWhole = status !== undefined && status.state !== "recovering" && status.inDoubt !== true;
-      if (wholeMs >= repairedAfterMs && isWhole) this.#damagedReplicas.delete(replica);
-      else this.#awaitRepair(replica, isWhole ? wholeMs + repairPollMs : 0);
+      if (wholeMs >= repairedAfterMs && isWhole) damagedReplicas.delete(replica);
+      else awaitRepair(replica, isWhole ? wholeMs + repairPollMs : 0);
     });
   }
+
+  return {
+    kinds,
+
+    /** Whether every replica is intact, which means that all injected data losses have been repaired. */
+    get allHealthy(): boolean {
+      return damagedReplicas.size === 0;
+    },
+
+    /** Called when a client was told the result of its order. */
+    onAnswer(): void {
+      for (const act of actionsOnNextAnswer.splice(0)) act();
+    },
+
+    /** Called when a client sends `orders` orders in one request to this front-end. */
+    onSent(frontend: Machine, orders: number): void {
+      const waiting = sendTrigger;
+      if (waiting === undefined || orders < waiting.orders) return;
+      const leader = replicas.find(({ leads }) => leads)?.machine;
+      if (leader === undefined) return;
+      sendTrigger = undefined;
+      waiting.act(frontend, leader);
+    },
+  };
 }

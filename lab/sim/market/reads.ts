@@ -30,6 +30,35 @@ function assertOk({ status, body }: Reply, what: string): void {
 }
 
 /**
+ * Sends a read, and records it with the facts that `factsOf` finds in the reply's data. Only a query of an order may get
+ * a 404. Resolves to the operation, or to `undefined` if there was no answer.
+ */
+export async function recordRead(
+  clients: Clients,
+  port: number,
+  url: string,
+  asked: Pick<Operation, "client" | "op" | "item" | "number" | "hold">,
+  factsOf: (data: unknown, reply: Reply) => Partial<Operation>,
+): Promise<(Operation & { readonly position: number }) | undefined> {
+  const start = clients.http.nowNs;
+  const reply = await sendGet(clients, port, url);
+  if (reply === undefined) return undefined;
+  const { status, body } = reply;
+  if (status !== 404 || asked.op !== "query") assertOk(reply, `GET ${url}`);
+  const facts = status === 200 ? factsOf(parseBody(body).data, reply) : {};
+  const operation = {
+    ...facts,
+    ...asked,
+    start,
+    end: clients.http.nowNs,
+    status,
+    position: replyPosition(reply),
+  };
+  clients.record(operation);
+  return operation;
+}
+
+/**
  * Reads an item, and records the read. Resolves to the log position in the reply, or to `undefined` if there was no
  * answer.
  */
@@ -39,33 +68,21 @@ export async function readItem(
   port: number,
   item: string,
 ): Promise<number | undefined> {
-  const { http, schedule, coverage } = clients;
+  const { schedule, coverage } = clients;
   const known = schedule.chance(minimumPositionChance) ? clients.lastChangePosition(item) : undefined;
   const { id } = clients.items.byName(item);
   const path = clients.itemPath(schedule.chance(byIdChance) ? String(id) : item);
   const url = `${path}${known === undefined ? "" : `?atLeast=${known}`}`;
-  const start = http.nowNs;
-  const reply = await sendGet(clients, port, url);
-  if (reply === undefined) return undefined;
-  assertOk(reply, `GET ${url}`);
-  const cache = reply.headers.get("x-cache");
-  if (cache === "hit") coverage.reached("a read was a hit");
-  else coverage.reached(cache === "miss" ? "a read was a miss" : "a read went past the cache");
-  if (known !== undefined) coverage.reached("a reader asked for at least what was known");
-  const position = replyPosition(reply);
-  const found = parseItem(parseBody(reply.body).data);
-  assert(found.name === item && found.id === id, () => `GET ${url} shows ${found.name}`);
-  const times = { start, end: http.nowNs };
-  clients.record({
-    client,
-    op: "read",
-    item,
-    ...times,
-    status: 200,
-    position,
-    value: mutableItemFields(found),
+  const read = await recordRead(clients, port, url, { client, op: "read", item }, (data, { headers }) => {
+    const cache = headers.get("x-cache");
+    if (cache === "hit") coverage.reached("a read was a hit");
+    else coverage.reached(cache === "miss" ? "a read was a miss" : "a read went past the cache");
+    if (known !== undefined) coverage.reached("a reader asked for at least what was known");
+    const found = parseItem(data);
+    assert(found.name === item && found.id === id, () => `GET ${url} shows ${found.name}`);
+    return { value: mutableItemFields(found) };
   });
-  return position;
+  return read?.position;
 }
 
 /**
@@ -125,17 +142,12 @@ async function listItems(
   query: string,
   known: readonly KnownItem[],
 ): Promise<readonly string[] | undefined> {
-  const { http } = clients;
-  const start = http.nowNs;
-  const reply = await sendGet(clients, port, clients.itemPath("").slice(0, -1) + query);
-  if (reply === undefined) return undefined;
-  assertOk(reply, "a list");
-  const items = parseItems(parseBody(reply.body).data);
-  const names = items.map(({ name }) => name);
-  for (const { name } of known) assert(names.includes(name), () => `a list lacks ${name}`);
-  const rows = items.map((item) => ({ item: item.name, ...mutableItemFields(item) }));
-  const times = { start, end: http.nowNs };
-  clients.record({ client, op: "list", ...times, status: 200, position: replyPosition(reply), rows });
+  const url = clients.itemPath("").slice(0, -1) + query;
+  const read = await recordRead(clients, port, url, { client, op: "list" }, (data) => ({
+    rows: parseItems(data).map((item) => ({ item: item.name, ...mutableItemFields(item) })),
+  }));
+  const names = read?.rows?.map(({ item }) => item);
+  for (const { name } of known) assert(names?.includes(name) ?? true, () => `a list lacks ${name}`);
   return names;
 }
 
@@ -146,21 +158,17 @@ export async function readOrder(
   port: number,
   number: number,
 ): Promise<boolean | undefined> {
-  const { http } = clients;
-  const start = http.nowNs;
-  const reply = await sendGet(clients, port, `/orders/${number}`);
-  if (reply === undefined) return undefined;
-  const { status } = reply;
-  if (status !== 404) assertOk(reply, `order ${number}`);
-  const facts = status === 200 ? orderHistoryFields(clients, reply) : {};
-  const asked = { client, op: "query", number, start, end: http.nowNs } as const;
-  clients.record({ ...asked, status, position: replyPosition(reply), ...facts });
-  return status === 200;
-}
-
-function orderHistoryFields({ coverage }: Clients, { body }: Reply): Partial<Operation> {
-  const order = parseOrder(parseBody(body).data);
-  const cancelled = order.status === "cancelled";
-  if (cancelled) coverage.reached("an order was shown as cancelled");
-  return { side: order.side, ...linesToHistoryFields(verifiedLines(order)), cancelled };
+  const read = await recordRead(
+    clients,
+    port,
+    `/orders/${number}`,
+    { client, op: "query", number },
+    (data) => {
+      const order = parseOrder(data);
+      const cancelled = order.status === "cancelled";
+      if (cancelled) clients.coverage.reached("an order was shown as cancelled");
+      return { side: order.side, ...linesToHistoryFields(verifiedLines(order)), cancelled };
+    },
+  );
+  return read && read.status === 200;
 }

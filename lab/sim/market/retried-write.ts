@@ -11,6 +11,7 @@ import type { Operation } from "../../check/history.ts";
 import type { Situation } from "../world/coverage.ts";
 import type { Reply } from "../world/http-client.ts";
 import type { Clients } from "./clients.ts";
+import { retryMs } from "./until-answered.ts";
 import type { Write } from "./writes.ts";
 
 export interface WriteOptions {
@@ -24,7 +25,6 @@ export interface WriteOptions {
 
 /** A client gives up after this time. */
 export const retryForMs = 60_000;
-const retryMs = 300;
 const repeatWithinMs = 2_000;
 const abandonChance = 0.3;
 const repeatChance = 0.08;
@@ -58,13 +58,13 @@ export function refusalHistoryFields(
 }
 
 /**
- * Sends a write, and retries it until it is answered. Resolves to the recorded operation, or to `undefined` if the
+ * Sends a write, by default to a random front-end, until it is answered. Resolves to the recorded operation, or to `undefined` if the
  * client gave up.
  */
 export async function writeUntilAnswered(
   clients: Clients,
   options: WriteOptions,
-  firstPort: number,
+  firstPort = clients.schedule.pick(clients.ports),
 ): Promise<Operation | undefined> {
   const { http, schedule, ports } = clients;
   const { write, isRequired = false } = options;
@@ -117,15 +117,8 @@ export async function writeUntilAnswered(
   return undefined;
 }
 
-/** Calls `writeUntilAnswered` with a new key and a random front-end. */
-export function writeWithNewKey(
-  clients: Clients,
-  client: number,
-  write: Write,
-): Promise<Operation | undefined> {
-  const options = { client, write, key: clients.newIdempotencyKey() };
-  return writeUntilAnswered(clients, options, clients.schedule.pick(clients.ports));
-}
+export const writeWithNewKey = (clients: Clients, client: number, write: Write) =>
+  writeUntilAnswered(clients, { client, write, key: clients.newIdempotencyKey() });
 
 /**
  * Reuses the idempotency key of an answered write. It either repeats the same request, which must get the same answer,

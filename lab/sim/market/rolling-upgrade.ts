@@ -17,58 +17,55 @@ const upgradeSalt = 0x75_706772;
 
 export const hasRollingUpgrade = (seed: number): boolean => seededRandom(seed ^ upgradeSalt)() < upgradeShare;
 
-export class RollingUpgrade {
-  readonly #cluster: SimCluster;
+/** Call this before the cluster starts. A replica that is added later runs the current release. */
+export function prepareRollingUpgrade(cluster: SimCluster) {
+  const { schedule, coverage } = cluster;
   /** The machines on which the new release is installed, but has not started yet. */
-  readonly #installed = new Set<Machine>();
+  const installed = new Set<Machine>();
+  for (const machine of cluster.machines) olderRulesByMachine.set(machine, oldRules);
+  cluster.beforeStart = (machine) => {
+    if (installed.delete(machine)) olderRulesByMachine.delete(machine);
+  };
 
-  /** Call this before the cluster starts. A replica that is added later runs the current release. */
-  constructor(cluster: SimCluster) {
-    this.#cluster = cluster;
-    for (const machine of cluster.machines) olderRulesByMachine.set(machine, oldRules);
-    cluster.beforeStart = (machine) => {
-      if (this.#installed.delete(machine)) olderRulesByMachine.delete(machine);
-    };
+  function adoptedRules(): readonly number[] {
+    return cluster.replicas.flatMap(({ process }) => process.running?.status().rules ?? []);
   }
 
-  /** Upgrades one process after another, in a drawn order, until the faults end. */
-  start(nemesis: Nemesis, stopGracefully: Fault): void {
-    const { schedule, coverage } = this.#cluster;
-    const everyMs = schedule.pick([500, 1_500, 4_000]);
-    const upgradeNext = (): void => {
-      const old = this.#cluster.machines.filter(isOld);
-      const versions = this.#adoptedRules();
-      if (versions.includes(latestRules)) {
-        coverage.reached("a market adopted newer rules amid faults");
-        if (old.length === 0) return;
-      }
-      // A current replica would found the market under the current rules.
-      const isFounded = versions.some((version) => version >= oldRules);
-      if (isFounded && old.length > 0) {
-        const machine = schedule.pick(old);
-        this.#installed.add(machine);
-        nemesis.inject(stopGracefully, machine);
-      }
-      nemesis.later(schedule.random() * 2 * everyMs, upgradeNext);
-    };
-    upgradeNext();
-  }
+  return {
+    /** Upgrades one process after another, in a drawn order, until the faults end. */
+    start(nemesis: Nemesis, stopGracefully: Fault): void {
+      const everyMs = schedule.pick([500, 1_500, 4_000]);
+      const upgradeNext = (): void => {
+        const old = cluster.machines.filter(isOld);
+        const versions = adoptedRules();
+        if (versions.includes(latestRules)) {
+          coverage.reached("a market adopted newer rules amid faults");
+          if (old.length === 0) return;
+        }
+        // A current replica would found the market under the current rules.
+        const isFounded = versions.some((version) => version >= oldRules);
+        if (isFounded && old.length > 0) {
+          const machine = schedule.pick(old);
+          installed.add(machine);
+          nemesis.inject(stopGracefully, machine);
+        }
+        nemesis.later(schedule.random() * 2 * everyMs, upgradeNext);
+      };
+      upgradeNext();
+    },
 
-  /** Call this when a replica reports that it leads. */
-  onElected(): void {
-    const { machines, coverage } = this.#cluster;
-    if (machines.some(isOld) && !machines.every(isOld))
-      coverage.reached("a leader was elected among mixed versions");
-  }
+    /** Call this when a replica reports that it leads. */
+    onElected(): void {
+      const { machines } = cluster;
+      if (machines.some(isOld) && !machines.every(isOld))
+        coverage.reached("a leader was elected among mixed versions");
+    },
 
-  /** Whether the market has the current rules, or must not adopt them because an old process is left. */
-  get isSettled(): boolean {
-    return this.#cluster.machines.some(isOld) || this.#adoptedRules().includes(latestRules);
-  }
-
-  #adoptedRules(): readonly number[] {
-    return this.#cluster.replicas.flatMap(({ process }) => process.running?.status().rules ?? []);
-  }
+    /** Whether the market has the current rules, or must not adopt them because an old process is left. */
+    get isSettled(): boolean {
+      return cluster.machines.some(isOld) || adoptedRules().includes(latestRules);
+    },
+  };
 }
 
 const isOld = (machine: Machine): boolean => olderRulesByMachine.has(machine);

@@ -21,52 +21,28 @@ type TimedWrite = EngineWrite & { readonly atMs: number };
 /** No replica's timeout for a silent leader ends this early, however fast its clock runs. */
 const beforeAnyTimeoutMs = engineTimes.silenceMs / 2;
 
-export class EngineObserver {
-  readonly #schedule: Schedule;
-  readonly #coverage: Coverage;
-  readonly #frontends: readonly SimProcess[];
-  #newest: TimedWrite | undefined;
+/** Returns a function to call for each write that reaches the engine. */
+export function observeEngine(schedule: Schedule, coverage: Coverage, frontends: readonly SimProcess[]) {
+  coverage.declare(situations.engineFailovers);
+  let newest: TimedWrite | undefined;
   /** The newest leader's first write, and the one that it replaced. */
-  #takeOver: { readonly own: TimedWrite; readonly replaced: TimedWrite } | undefined;
+  let takeOver: { readonly own: TimedWrite; readonly replaced: TimedWrite } | undefined;
   /** The newest term whose leader has committed an entry. */
-  #committedTerm = 0;
+  let committedTerm = 0;
 
-  constructor(schedule: Schedule, coverage: Coverage, frontends: readonly SimProcess[]) {
-    this.#schedule = schedule;
-    this.#coverage = coverage;
-    this.#frontends = frontends;
-    coverage.declare(situations.engineFailovers);
-  }
-
-  /** Call this for each write that reaches the engine. */
-  onWrite(write: EngineWrite): void {
-    if (!write.isStored) return this.#onRefused(write);
-    const replaced = this.#newest;
-    const own = { ...write, atMs: this.#schedule.now };
-    const { record } = own;
-    this.#newest = own;
-    if (replaced === undefined) return;
-    if (isTakeOver(own)) this.#onTakeOver(own, replaced);
-    else if (record.leader === undefined) this.#onResignation(record);
-    if (record.released > replaced.record.released && record.term > this.#committedTerm)
-      this.#onFirstCommit(own);
-    this.#checkLeases(record);
-  }
-
-  #onRefused({ record, hasEntries }: EngineWrite): void {
-    if (this.#takeOver === undefined) return;
-    const { own, replaced } = this.#takeOver;
+  function onRefused({ record, hasEntries }: EngineWrite): void {
+    if (takeOver === undefined) return;
+    const { own, replaced } = takeOver;
     if (record.sequence !== own.record.sequence || record.term === own.record.term) return;
     if (record.term !== replaced.record.term)
-      this.#coverage.reached("two replicas tried to replace the same record");
-    else if (hasEntries) this.#coverage.reached("a deposed leader's entries reached the engine late");
+      coverage.reached("two replicas tried to replace the same record");
+    else if (hasEntries) coverage.reached("a deposed leader's entries reached the engine late");
   }
 
-  #onTakeOver(own: TimedWrite, replaced: TimedWrite): void {
-    const coverage = this.#coverage;
+  function onTakeOver(own: TimedWrite, replaced: TimedWrite): void {
     const { leader, successor, roster } = replaced.record;
-    const previous = this.#takeOver;
-    this.#takeOver = { own, replaced };
+    const previous = takeOver;
+    takeOver = { own, replaced };
     if (previous === undefined) return;
     if (own.atMs - previous.own.atMs < engineTimes.leaseMs)
       coverage.reached("two leaders were elected within the length of a lease");
@@ -82,33 +58,44 @@ export class EngineObserver {
     coverage.reached(isAlive ? "a false hint deposed a living leader" : "a hint replaced a dead leader");
   }
 
-  #onResignation({ leasesEnded, roster }: LogRecord): void {
-    if (leasesEnded) this.#coverage.reached("a leader resigned after all leases had ended");
-    else if (roster !== undefined)
-      this.#coverage.reached("a leader resigned, and named the remaining holders");
+  function onResignation({ leasesEnded, roster }: LogRecord): void {
+    if (leasesEnded) coverage.reached("a leader resigned after all leases had ended");
+    else if (roster !== undefined) coverage.reached("a leader resigned, and named the remaining holders");
   }
 
-  #onFirstCommit({ record, atMs }: TimedWrite): void {
-    this.#committedTerm = record.term;
-    const replaced = this.#takeOver?.replaced;
+  function onFirstCommit({ record, atMs }: TimedWrite): void {
+    committedTerm = record.term;
+    const replaced = takeOver?.replaced;
     if (replaced?.record.roster?.length && atMs - replaced.atMs < engineTimes.leaseMs)
-      this.#coverage.reached("a surrender ended a new leader's wait");
+      coverage.reached("a surrender ended a new leader's wait");
   }
 
-  #checkLeases(record: LogRecord): void {
-    for (const { machine, name } of this.#frontends) {
+  function checkLeases(record: LogRecord): void {
+    for (const { machine, name } of frontends) {
       const reads = leasedReadsByMachine.get(machine);
       if (reads?.generation !== machine.generation || !reads.holds(machine.clock)) continue;
       const fail = (but: string): void =>
-        this.#schedule.fail(new Error(`${name} holds a lease of term ${reads.leaseTerm}, but ${but}`));
-      if (reads.leaseTerm < this.#committedTerm)
-        fail(`the leader of term ${this.#committedTerm} has committed`);
+        schedule.fail(new Error(`${name} holds a lease of term ${reads.leaseTerm}, but ${but}`));
+      if (reads.leaseTerm < committedTerm) fail(`the leader of term ${committedTerm} has committed`);
       else if (!allowsLeaseOf(record, frontendIdsByMachine.get(machine)))
         fail(`record ${record.sequence} does not name it`);
-      if (reads.leaseTerm < record.term && reads.leaseUsedAtMs > (this.#takeOver?.own.atMs ?? 0))
-        this.#coverage.reached("a front-end answered under a deposed leader's lease");
+      if (reads.leaseTerm < record.term && reads.leaseUsedAtMs > (takeOver?.own.atMs ?? 0))
+        coverage.reached("a front-end answered under a deposed leader's lease");
     }
   }
+
+  return (write: EngineWrite): void => {
+    if (!write.isStored) return onRefused(write);
+    const replaced = newest;
+    const own = { ...write, atMs: schedule.now };
+    const { record } = own;
+    newest = own;
+    if (replaced === undefined) return;
+    if (isTakeOver(own)) onTakeOver(own, replaced);
+    else if (record.leader === undefined) onResignation(record);
+    if (record.released > replaced.record.released && record.term > committedTerm) onFirstCommit(own);
+    checkLeases(record);
+  };
 }
 
 function allowsLeaseOf({ leasesEnded, roster }: LogRecord, frontend: number | undefined): boolean {

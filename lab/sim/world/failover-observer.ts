@@ -37,25 +37,43 @@ interface Observation {
   known: readonly FrontendId[];
 }
 
-export class FailoverObserver {
-  readonly #schedule: Schedule;
-  readonly #coverage: Coverage;
-  readonly #observations = new WeakMap<Raft, Observation>();
-  #lastElectionAt = Number.NEGATIVE_INFINITY;
+const initialObservation: Observation = {
+  leads: false,
+  hasGivenWay: false,
+  isHandingOver: false,
+  awaited: nobody,
+  known: nobody,
+};
 
-  constructor(schedule: Schedule, coverage: Coverage) {
-    this.#schedule = schedule;
-    this.#coverage = coverage;
+/** Returns a function to call after each step of a replica's Raft core. */
+export function observeFailovers(schedule: Schedule, coverage: Coverage) {
+  const observations = new WeakMap<Raft, Observation>();
+  let lastElectionAt = Number.NEGATIVE_INFINITY;
+
+  function onElected(raft: Raft, awaited: readonly FrontendId[], { known }: Observation): void {
+    const { now } = schedule;
+    if (now - lastElectionAt < leaseTimes.leaseMs)
+      coverage.reached("two leaders were elected within the length of a lease");
+    lastElectionAt = now;
+    if (isChangingMembers(raft)) coverage.reached("a leader was elected during a change of members");
+    if (awaited.some((holder) => holder !== unknownFrontend && !known.includes(holder)))
+      coverage.reached("a winner learned of a holder from a vote");
   }
 
-  /** Call this after each step of a replica's Raft core. */
-  onStep(raft: Raft, input: Input): void {
-    const coverage = this.#coverage;
-    const before = this.#observationOf(raft);
+  function onWaitEnded({ leasesDrained }: Raft, input: Input, { awaited }: Observation): void {
+    if (input.kind === "lease-surrendered") coverage.reached("a surrender ended a new leader's wait");
+    else if (leasesDrained) return;
+    else if (awaited.includes(unknownFrontend)) coverage.reached("a new leader waited for unknown holders");
+    else coverage.reached("a new leader waited for a silent holder");
+  }
+
+  return (raft: Raft, input: Input): void => {
+    const before = observations.get(raft) ?? { ...initialObservation };
+    observations.set(raft, before);
     const leads = raft.role === "leader";
     const awaited = awaitedHolders(raft);
-    if (leads && !before.leads) this.#onElected(raft, awaited, before);
-    if (leads && before.awaited.length > 0 && awaited.length === 0) this.#onWaitEnded(raft, input, before);
+    if (leads && !before.leads) onElected(raft, awaited, before);
+    if (leads && before.awaited.length > 0 && awaited.length === 0) onWaitEnded(raft, input, before);
     if (raft.hasGivenWay && !before.hasGivenWay) coverage.reached("a pre-candidate gave way");
     if (input.kind === "stopping") before.isHandingOver = raft.leaderState?.transfer !== undefined;
     if (before.isHandingOver && !leads && raft.leader !== undefined) {
@@ -66,39 +84,5 @@ export class FailoverObserver {
     before.hasGivenWay = raft.hasGivenWay;
     before.awaited = awaited;
     before.known = raft.role === "candidate" ? unexpired(raft.possibleHolders, raft.now) : nobody;
-  }
-
-  #observationOf(raft: Raft): Observation {
-    let observation = this.#observations.get(raft);
-    if (observation === undefined) {
-      observation = {
-        leads: false,
-        hasGivenWay: false,
-        isHandingOver: false,
-        awaited: nobody,
-        known: nobody,
-      };
-      this.#observations.set(raft, observation);
-    }
-    return observation;
-  }
-
-  #onElected(raft: Raft, awaited: readonly FrontendId[], { known }: Observation): void {
-    const coverage = this.#coverage;
-    const { now } = this.#schedule;
-    if (now - this.#lastElectionAt < leaseTimes.leaseMs)
-      coverage.reached("two leaders were elected within the length of a lease");
-    this.#lastElectionAt = now;
-    if (isChangingMembers(raft)) coverage.reached("a leader was elected during a change of members");
-    if (awaited.some((holder) => holder !== unknownFrontend && !known.includes(holder)))
-      coverage.reached("a winner learned of a holder from a vote");
-  }
-
-  #onWaitEnded({ leasesDrained }: Raft, input: Input, { awaited }: Observation): void {
-    const coverage = this.#coverage;
-    if (input.kind === "lease-surrendered") coverage.reached("a surrender ended a new leader's wait");
-    else if (leasesDrained) return;
-    else if (awaited.includes(unknownFrontend)) coverage.reached("a new leader waited for unknown holders");
-    else coverage.reached("a new leader waited for a silent holder");
-  }
+  };
 }

@@ -26,6 +26,14 @@ export class HttpClient {
     });
   }
 
+  /** Calls `ask` until it has an answer, with a pause of `ms` in between. */
+  async insist<Answer>(ms: number, ask: () => Promise<Answer | undefined>): Promise<Answer> {
+    for (; ; await this.wait(ms)) {
+      const answer = await ask();
+      if (answer !== undefined) return answer;
+    }
+  }
+
   /** Sends a request over the simulated network. If no reply arrives within `timeoutMs`, the outcome is "lost". */
   request(port: number, request: Request, timeoutMs: number): Promise<Outcome> {
     const { schedule, machine } = this;

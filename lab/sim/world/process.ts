@@ -38,6 +38,15 @@ export interface ProcessEvents {
  */
 const clockRateDeviationMax = 0.045;
 
+const basePorts = { order: 1_000, catalog: 2_000, frontend: 3_000 } as const;
+
+export function simulatedAddress(role: keyof typeof basePorts, id: number): ServiceAddress {
+  return { id, name: `${role}-${id}`, host: "simulated", port: basePorts[role] + id };
+}
+
+export const addressesOfRole = (role: keyof typeof basePorts, count: number): ServiceAddress[] =>
+  Array.from({ length: count }, (_, i) => simulatedAddress(role, i + 1));
+
 export class SimProcess {
   readonly machine: Machine;
   readonly #network: Network;

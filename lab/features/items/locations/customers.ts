@@ -21,43 +21,28 @@ interface PlacedOrder {
   readonly left: Line[];
 }
 
-export class Customers {
-  readonly #context: LinkedItemsContext;
+/** Returns a function with which a client takes one random action. */
+export function createCustomers(shop: LinkedItemsContext): (client: number) => Promise<void> {
+  const { clients } = shop;
+  const { schedule, http } = clients;
   /** The orders that can be cancelled or returned. An order is taken out of this list while a client is doing so. */
-  readonly #returnableOrders: PlacedOrder[] = [];
+  const returnableOrders: PlacedOrder[] = [];
 
-  constructor(shop: LinkedItemsContext) {
-    this.#context = shop;
-  }
-
-  async takeRandomAction(client: number): Promise<void> {
-    const { schedule } = this.#context.clients;
-    const [order] = schedule.chance(0.4) ? this.#returnableOrders.splice(schedule.between(0, 2), 1) : [];
-    if (order !== undefined) return this.#cancelOrReturn(client, order);
-    const purchase = this.#drawPurchase();
-    if (schedule.chance(0.5)) return this.#holdAndChangeLines(client, purchase);
-    return schedule.chance(0.3)
-      ? this.#orderDuringEdit(client, purchase)
-      : this.#placeOrder(client, purchase);
-  }
-
-  async #placeOrder(client: number, purchase: Purchase): Promise<void> {
-    this.#rememberOrder(purchase, await this.#context.write(client, { kind: "order", ...purchase }));
+  async function placeOrder(client: number, purchase: Purchase): Promise<void> {
+    rememberOrder(purchase, await shop.write(client, { kind: "order", ...purchase }));
   }
 
   /**
    * Orders a bundle while its components (`uses`) are being edited. The order may then enter the log after the edit is
    * appended, but before it is applied.
    */
-  async #orderDuringEdit(client: number, purchase: Purchase): Promise<void> {
-    const edit = drawBundleEdit(this.#context);
+  async function orderDuringEdit(client: number, purchase: Purchase): Promise<void> {
+    const edit = drawBundleEdit(shop);
     const lines = [{ item: edit.item, quantity: 1 }];
-    await Promise.all([this.#context.write(client, edit), this.#placeOrder(client, { ...purchase, lines })]);
+    await Promise.all([shop.write(client, edit), placeOrder(client, { ...purchase, lines })]);
   }
 
-  #drawPurchase(): Purchase {
-    const shop = this.#context;
-    const { schedule } = shop.clients;
+  function drawPurchase(): Purchase {
     const from = [...new Set([schedule.pick(shop.sellingLocations), schedule.pick(shop.sellingLocations)])];
     const sourcing = schedule.pick([
       {},
@@ -71,15 +56,13 @@ export class Customers {
     return { customer: shop.drawCustomer(), lines: shop.drawLines(), ...sourcing };
   }
 
-  #rememberOrder({ customer }: Purchase, placed: Operation | undefined): void {
+  function rememberOrder({ customer }: Purchase, placed: Operation | undefined): void {
     const { lines } = placed?.linked?.answer ?? {};
     if (placed?.number !== undefined && lines !== undefined)
-      this.#returnableOrders.push({ number: placed.number, customer, lines, left: [...lines] });
+      returnableOrders.push({ number: placed.number, customer, lines, left: [...lines] });
   }
 
-  async #cancelOrReturn(client: number, order: PlacedOrder): Promise<void> {
-    const shop = this.#context;
-    const { schedule } = shop.clients;
+  async function cancelOrReturn(client: number, order: PlacedOrder): Promise<void> {
     const { number, customer, lines, left } = order;
     const index = schedule.between(0, left.length - 1);
     const line = left[index];
@@ -99,12 +82,10 @@ export class Customers {
       { number, line: index },
     );
     left[index] = sliceLine(line, 0, line.quantity - quantity);
-    this.#returnableOrders.push(order);
+    returnableOrders.push(order);
   }
 
-  async #holdAndChangeLines(client: number, purchase: Purchase): Promise<void> {
-    const shop = this.#context;
-    const { schedule, http } = shop.clients;
+  async function holdAndChangeLines(client: number, purchase: Purchase): Promise<void> {
     const expiresIn = schedule.pick(holdDurations);
     const made = (await shop.write(client, { kind: "hold", ...purchase, expiresIn }))?.linked?.answer;
     if (made?.hold === undefined) return;
@@ -131,10 +112,7 @@ export class Customers {
         { version, totalMinor },
         wrongTotal,
       ]);
-      this.#rememberOrder(
-        purchase,
-        await shop.write(client, { kind: "confirm", hold, ...expected }, { lines }),
-      );
+      rememberOrder(purchase, await shop.write(client, { kind: "confirm", hold, ...expected }, { lines }));
     };
     const release = () => shop.write(client, { kind: "release", hold });
     for (let changes = schedule.between(0, 3); changes > 0; changes--) {
@@ -146,7 +124,7 @@ export class Customers {
     // first is applied.
     const plan = schedule.pick([[pay], [pay], [change, pay], [change, release], []]);
     await Promise.all(plan.map((step) => step()));
-    if (expiresIn <= 2) await this.#waitForHoldEnd(client, hold);
+    if (expiresIn <= 2) await waitForHoldEnd(client, hold);
     else if (schedule.chance(0.7)) await release();
   }
 
@@ -154,14 +132,20 @@ export class Customers {
    * Polls a hold until it has ended. Then reads an item at every front-end, to check that the caches show the returned
    * units.
    */
-  async #waitForHoldEnd(client: number, hold: string): Promise<void> {
-    const shop = this.#context;
-    const { clients } = shop;
+  async function waitForHoldEnd(client: number, hold: string): Promise<void> {
     while (!clients.isStopped) {
       const { state = "active" } = (await shop.read(client, { kind: "read-hold", hold })) ?? {};
-      if (state !== "active") return void shop.readAtAllFrontends(client, clients.schedule.pick(itemReads));
-      await clients.http.wait(clients.schedule.random() * 400);
+      if (state !== "active") return void shop.readAtAllFrontends(client, schedule.pick(itemReads));
+      await http.wait(schedule.random() * 400);
     }
     return undefined;
   }
+
+  return async (client) => {
+    const [order] = schedule.chance(0.4) ? returnableOrders.splice(schedule.between(0, 2), 1) : [];
+    if (order !== undefined) return cancelOrReturn(client, order);
+    const purchase = drawPurchase();
+    if (schedule.chance(0.5)) return holdAndChangeLines(client, purchase);
+    return schedule.chance(0.3) ? orderDuringEdit(client, purchase) : placeOrder(client, purchase);
+  };
 }

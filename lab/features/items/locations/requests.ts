@@ -12,10 +12,11 @@ import type {
   RequestOf,
 } from "../../../check/linked-history.ts";
 import type { Clients } from "../../../sim/market/clients.ts";
-import { sendGet } from "../../../sim/market/reads.ts";
-import { replyPosition, writeUntilAnswered } from "../../../sim/market/retried-write.ts";
+import { recordRead } from "../../../sim/market/reads.ts";
+import { writeUntilAnswered } from "../../../sim/market/retried-write.ts";
 import { jsonRequest, type Write } from "../../../sim/market/writes.ts";
 import type { Request } from "../../../sim/modules/http.ts";
+import { withoutPrices } from "../../holds/requests.ts";
 import { sum } from "./model-stock.ts";
 
 export type BundleOrLocationRead = RequestOf<"read" | "read-product" | "read-hold" | "read-holds">;
@@ -190,9 +191,6 @@ function parseRefusal(error: unknown): LinkedAnswer {
   );
 }
 
-const withoutPrices = (lines: RequestOf<"order">["lines"] = []): RequestOf<"order">["lines"] =>
-  lines.map(({ item, quantity }) => ({ item, quantity }));
-
 /**
  * Returns the fields with which a write to bundles or locations is recorded in the history. Orders, confirmations and
  * cancellations are recorded as for ordinary items, so that the history checkers verify their order numbers.
@@ -229,7 +227,7 @@ export async function sendWriteUntilAnswered(
   };
   const options = { client, write, key: clients.newIdempotencyKey(), isRequired: true };
   for (;;) {
-    const answer = await writeUntilAnswered(clients, options, clients.schedule.pick(clients.ports));
+    const answer = await writeUntilAnswered(clients, options);
     if (answer !== undefined) return answer;
   }
 }
@@ -241,22 +239,16 @@ export async function sendRead(
   port: number,
   request: BundleOrLocationRead,
 ): Promise<(LinkedAnswer & { readonly position: number; readonly isHit: boolean }) | undefined> {
-  const { http } = clients;
-  const start = http.nowNs;
-  const reply = await sendGet(clients, port, buildReadUrl(clients, request));
-  if (reply === undefined) return undefined;
-  const { status, body, headers } = reply;
-  assert(status === 200, () => `${JSON.stringify(request)}: ${status} ${body}`);
-  const answer = parseAnswer(request, JSON.parse(body).data);
-  const position = replyPosition(reply);
-  clients.record({
-    client,
-    op: "read-linked",
-    start,
-    end: http.nowNs,
-    status,
-    position,
-    linked: { request, answer },
-  });
-  return { ...answer, position, isHit: headers.get("x-cache") === "hit" };
+  let isHit = false;
+  const read = await recordRead(
+    clients,
+    port,
+    buildReadUrl(clients, request),
+    { client, op: "read-linked" },
+    (data, { headers }) => {
+      isHit = headers.get("x-cache") === "hit";
+      return { linked: { request, answer: parseAnswer(request, data) } };
+    },
+  );
+  return read && { ...read.linked?.answer, position: read.position, isHit };
 }

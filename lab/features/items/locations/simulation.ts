@@ -8,7 +8,7 @@
 import { seededRandom } from "../../../../src/lib/random.ts";
 import { type ItemDefinition, toStockFields } from "../../../../src/market/definition/definition.ts";
 import type { Simulation } from "../../../sim/market/simulated-feature.ts";
-import { Customers } from "./customers.ts";
+import { createCustomers } from "./customers.ts";
 import { findOversoldItem, findUnaccountedUnits } from "./invariants.ts";
 import { initialLinkedState, itemNames, itemReads, LinkedItemsContext } from "./shop.ts";
 import { type BundleOrLocationSituation, situations } from "./situations.ts";
@@ -64,9 +64,9 @@ export const simulation: Simulation<BundleOrLocationSituation> = {
 
 function startClients(shop: LinkedItemsContext): void {
   const { schedule } = shop.clients;
-  const customers = new Customers(shop);
+  const takeRandomAction = createCustomers(shop);
   const pauseMs = schedule.pick([100, 400]);
-  for (let i = 0; i < 3; i++) void shop.runClient(pauseMs, (client) => customers.takeRandomAction(client));
+  for (let i = 0; i < 3; i++) void shop.runClient(pauseMs, takeRandomAction);
   void shop.runClient(pauseMs, (client) => shop.write(client, drawStaffChange(shop)));
   void addSouthLocationLater(shop, 0);
   void shop.runClient(1_000, (client) => {
