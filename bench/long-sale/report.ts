@@ -1,8 +1,9 @@
 /** The results of a long sale, as lines for the terminal and as a plot against the sale's age. */
 import { drawChart, drawLegendKey } from "../../lab/evaluate/charts.ts";
+import { svgText } from "../../lab/evaluate/svg.ts";
 import { present } from "../../src/lib/assert.ts";
 import { formatInteger, formatSignificant } from "../numbers.ts";
-import { plotCss, svgText } from "../ratio-plot.ts";
+import { plotFile } from "../plot-file.ts";
 
 /** A tenth of the checkouts. Processor times are per checkout, and sizes are those at its end. */
 export interface Tenth {
@@ -88,9 +89,6 @@ const panels: readonly Column[] = [
 ];
 const tones = ["first", "second", "third", "reference"] as const;
 export const plottedSalesMax = tones.length;
-const seriesCss = `
-.first { color: #218bff } .second { color: #db6d28 } .third { color: #2da44e } .reference { color: #8c959f }
-.line { fill: none; stroke: currentColor; stroke-width: 2 } .fill { fill: currentColor }`;
 
 const placeSvg = (svg: string, x: number, y: number, width: number, height: number): string =>
   svg.replace("<svg", `<svg x="${x}" y="${y}" width="${width}" height="${height}"`);
@@ -107,15 +105,7 @@ export function salesPlot(sales: readonly SaleResult[]): string {
   });
   const legend = drawn.flatMap(({ name, tone }, i) => [
     placeSvg(drawLegendKey("lines", tone), 14 + 185 * i, 14, 28, 12),
-    svgText(48 + 185 * i, 24, "start", name),
+    svgText(48 + 185 * i, 24, name, "start"),
   ]);
-  return [
-    '<svg xmlns="http://www.w3.org/2000/svg" width="760" height="505" viewBox="0 0 760 505" role="img">',
-    "<title>Rate, p99, memory and disk through a long sale</title>",
-    `<style>${plotCss}${seriesCss}\n</style>`,
-    '<rect class="page" width="760" height="505" rx="6"/>',
-    ...legend,
-    ...charts,
-    "</svg>\n",
-  ].join("\n");
+  return plotFile("Rate, p99, memory and disk through a long sale", 505, [...legend, ...charts]);
 }

@@ -5,16 +5,19 @@
  * Colours come from the page's style sheet, through a CSS class for each `SeriesColour`. A missing value is drawn as a gap in a
  * line, or as a dash instead of a bar. It is never drawn as zero or interpolated.
  */
-import { escapeHtml } from "../../src/lib/escape-html.ts";
+import { pixels, svg, svgText } from "./svg.ts";
 
 /** The colour class of a data series. `reference` is for figures that were published or predicted, not measured. */
 export type SeriesColour = "first" | "second" | "third" | "reference";
 
 type ChartValue = number | undefined;
 
-export interface LineSeries {
+export interface LegendEntry {
   readonly name: string;
   readonly tone: SeriesColour;
+}
+
+export interface LineSeries extends LegendEntry {
   /** One y value for each value of `x`. */
   readonly values: readonly ChartValue[];
 }
@@ -44,11 +47,7 @@ export interface BarChart {
   readonly unit: string;
   readonly groups: readonly {
     readonly label: string;
-    readonly bars: readonly {
-      readonly name: string;
-      readonly tone: SeriesColour;
-      readonly value: ChartValue;
-    }[];
+    readonly bars: readonly (LegendEntry & { readonly value: ChartValue })[];
   }[];
 }
 
@@ -79,16 +78,13 @@ function axisTicksUpTo(max: number): readonly number[] {
 }
 
 const tickText = (tick: number): string => tick.toLocaleString("en-US", { maximumFractionDigits: 4 });
-const formatCoordinate = (pixels: number): string => String(Math.round(pixels * 10) / 10);
 
-function svgText(x: number, y: number, content: string, anchor = "middle", kind = "axis"): string {
-  return `<text x="${formatCoordinate(x)}" y="${formatCoordinate(y)}" text-anchor="${anchor}" class="${kind}">${escapeHtml(content)}</text>`;
-}
-
-function svgElement(title: string, height: number, parts: readonly string[]): string {
-  const name = escapeHtml(title);
-  return `<svg viewBox="0 0 ${chartWidth} ${formatCoordinate(height)}" role="img" aria-label="${name}">${parts.join("")}</svg>`;
-}
+const svgElement = (title: string, height: number, parts: readonly string[]): string =>
+  svg(
+    "svg",
+    { viewBox: `0 0 ${chartWidth} ${pixels(height)}`, role: "img", "aria-label": title },
+    parts.join(""),
+  );
 
 const isFiniteValue = (value: ChartValue): value is number => value !== undefined && Number.isFinite(value);
 
@@ -97,11 +93,9 @@ const isFiniteValue = (value: ChartValue): value is number => value !== undefine
  * print.
  */
 function drawMarker(tone: SeriesColour, x: number, y: number): string {
-  if (tone === "first")
-    return `<circle cx="${formatCoordinate(x)}" cy="${formatCoordinate(y)}" r="4" class="fill ${tone}"/>`;
-  const turned =
-    tone === "third" ? ` transform="rotate(45 ${formatCoordinate(x)} ${formatCoordinate(y)})"` : "";
-  return `<rect x="${formatCoordinate(x - 3.5)}" y="${formatCoordinate(y - 3.5)}" width="7" height="7" class="fill ${tone}"${turned}/>`;
+  if (tone === "first") return svg("circle", { cx: x, cy: y, r: 4, class: "fill first" });
+  const turned = tone === "third" && { transform: `rotate(45 ${pixels(x)} ${pixels(y)})` };
+  return svg("rect", { x: x - 3.5, y: y - 3.5, width: 7, height: 7, class: `fill ${tone}`, ...turned });
 }
 
 interface Point {
@@ -165,25 +159,22 @@ function drawLines({
   const up = (value: number): number => box.bottom - (value / yMax) * (box.bottom - box.top);
   const parts = [svgText(4, 13, yLabel, "start")];
   for (const tick of yTicks) {
-    const y = formatCoordinate(up(tick));
-    parts.push(`<line x1="${box.left}" x2="${box.right}" y1="${y}" y2="${y}" class="grid"/>`);
+    parts.push(svg("line", { x1: box.left, x2: box.right, y1: up(tick), y2: up(tick), class: "grid" }));
     parts.push(svgText(box.left - 6, up(tick) + 4, tickText(tick), "end"));
   }
   const named = xTicks === "values" ? x : axisTicksUpTo(high).filter((tick) => tick <= high);
   for (const tick of named) parts.push(svgText(across(tick), box.bottom + 17, tickText(tick)));
   parts.push(svgText((box.left + box.right) / 2, box.bottom + 35, xLabel));
-  for (const mark of marks) {
-    const place = formatCoordinate(across(mark.at));
-    parts.push(`<line x1="${place}" x2="${place}" y1="${box.top}" y2="${box.bottom}" class="mark"/>`);
-  }
   const labels = marks.map(({ at, label }) => ({ x: across(at), label }));
+  for (const { x } of labels)
+    parts.push(svg("line", { x1: x, x2: x, y1: top, y2: box.bottom, class: "mark" }));
   parts.push(...drawLabelRow(labels, box.left, box.top - 7));
   if (known.length === 0) parts.push(svgText((box.left + box.right) / 2, 105, "no data", "middle", "note"));
   for (const { tone, values } of series) {
     const place = (i: number, value: number): Point => ({ x: across(x[i] ?? low), y: up(value) });
     for (const run of splitAtGaps(values, place)) {
-      const path = run.map((point) => `${formatCoordinate(point.x)},${formatCoordinate(point.y)}`).join(" ");
-      if (run.length > 1) parts.push(`<polyline points="${path}" class="line ${tone}"/>`);
+      const path = run.map((point) => `${pixels(point.x)},${pixels(point.y)}`).join(" ");
+      if (run.length > 1) parts.push(svg("polyline", { points: path, class: `line ${tone}` }));
       if (run.length === 1 || (tone !== "reference" && values.length <= maxPointsWithMarkers)) {
         parts.push(...run.map((point) => drawMarker(tone, point.x, point.y)));
       }
@@ -208,12 +199,8 @@ function drawBars({ title, unit, groups }: BarChart): string {
     parts.push(svgText(left - 7, y + height / 2 + 3, label, "end"));
     for (const { tone, value } of bars) {
       const length = isFiniteValue(value) ? Math.max(1, (value / max) * (right - left)) : 0;
-      if (length > 0) {
-        const size = `width="${formatCoordinate(length)}" height="${thickness}"`;
-        parts.push(
-          `<rect x="${formatCoordinate(left)}" y="${formatCoordinate(y)}" ${size} class="fill ${tone}"/>`,
-        );
-      }
+      if (length > 0)
+        parts.push(svg("rect", { x: left, y, width: length, height: thickness, class: `fill ${tone}` }));
       const shown = isFiniteValue(value) ? formatNumber(value) : "–";
       parts.push(svgText(left + length + 5, y + 12, shown, "start", "value"));
       y += thickness + 2;
@@ -222,9 +209,7 @@ function drawBars({ title, unit, groups }: BarChart): string {
   }
   if (groups.length === 0) parts.push(svgText(chartWidth / 2, y + 14, "no data", "middle", "note"));
   const end = groups.length === 0 ? y + 24 : y - 5;
-  parts.push(
-    `<line x1="${formatCoordinate(left)}" x2="${formatCoordinate(left)}" y1="18" y2="${formatCoordinate(end)}" class="base"/>`,
-  );
+  parts.push(svg("line", { x1: left, x2: left, y1: 18, y2: end, class: "base" }));
   return svgElement(title, end + 4, parts);
 }
 
@@ -235,6 +220,19 @@ export function drawLegendKey(kind: Chart["kind"], tone: SeriesColour): string {
       ? `<rect y="1" width="28" height="10" class="fill ${tone}"/>`
       : `<polyline points="0,6 28,6" class="line ${tone}"/>${tone === "reference" ? "" : drawMarker(tone, 14, 6)}`;
   return `<svg viewBox="0 0 28 12" aria-hidden="true">${drawn}</svg>`;
+}
+
+/** Builds a chart of milliseconds. Each row has a label, and a value for each entry of the `legend`. */
+export function msBars(
+  title: string,
+  legend: readonly LegendEntry[],
+  rows: readonly (readonly [label: string, ...values: ChartValue[]])[],
+): BarChart {
+  const groups = rows.map(([label, ...values]) => ({
+    label,
+    bars: legend.map((entry, i) => ({ ...entry, value: values[i] })),
+  }));
+  return { kind: "bars", title, unit: "ms", groups };
 }
 
 export function drawChart(chart: Chart): string {
