@@ -1,31 +1,19 @@
-/** The demo's final comparisons, which show that no order was lost. */
-import { readFile } from "node:fs/promises";
-import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { createCodecs } from "../../published/wires/all.ts";
-import { openDatabaseAtPosition } from "../../src/processes/inspection/replica-files.ts";
+import { readServerFile, readStoredLines } from "../harness/stored-orders.ts";
 import type { DemoOrder } from "./demo-client.ts";
 import type { Scene, SceneContext } from "./scene.ts";
 
 const orderText = ({ number, side, quantity, name }: DemoOrder): string =>
   `${number}: ${side} ${quantity} ${name}`;
 
-async function readDatabase({ market }: SceneContext, replica: string): Promise<readonly string[]> {
-  const database = await openDatabaseAtPosition(market.data, replica);
-  try {
-    return [...database.orders(database.position)].flatMap(({ order }) =>
-      order.lines.map((line) => orderText({ ...order, ...line })),
-    );
-  } finally {
-    database.close();
-  }
-}
-
-async function readCourseLog({ market, client }: SceneContext, replica: string): Promise<readonly string[]> {
-  const { id, port } = await market.process(replica);
-  const { orderFile } = createCodecs(client.dialectName, client.definition, { id, port });
-  const text = await readFile(join(market.replicaDirectory(replica), orderFile.name), "utf8");
-  return orderFile.read(text).rows.map(orderText);
+async function readStoredOrders(
+  { market, client, traced }: SceneContext,
+  replica: string,
+): Promise<string[]> {
+  if (!traced.isCourse) return (await readStoredLines(market, replica)).map(orderText);
+  const { orderFile } = createCodecs(client.dialectName, client.definition, await market.process(replica));
+  return orderFile.read(readServerFile(market, replica, orderFile.name)).rows.map(orderText);
 }
 
 function formatColumns(columns: readonly (readonly string[])[]): readonly string[] {
@@ -45,7 +33,6 @@ export const equalOrderLogsScene: Scene = {
     const { market, client, traced, transcript } = context;
     // A published leader answers only after its followers have, so there is nothing to wait for.
     const { processes } = traced.isCourse ? await market.status() : await market.untilHealthy();
-    const readStoredOrders = traced.isCourse ? readCourseLog : readDatabase;
     const replicas = processes.filter(({ role }) => role === "order").map(({ name }) => name);
     const own = client.orders.map(orderText);
     const columns = await Promise.all(

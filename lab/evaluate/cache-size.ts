@@ -11,7 +11,7 @@ import {
   withMarkets,
 } from "./experiment-market.ts";
 import type { ReportSection } from "./report.ts";
-import { TimedClient } from "./timed-client.ts";
+import { openTimedClient, type TimedClient } from "./timed-client.ts";
 
 /** How many different items clients ask for. */
 const itemCount = 100;
@@ -42,12 +42,7 @@ export interface CacheSizeResult {
   }[];
 }
 
-async function measureHitRate(
-  load: WorkloadKind,
-  client: TimedClient,
-  lookUps: number,
-  signal: AbortSignal,
-): Promise<number> {
+async function measureHitRate(load: WorkloadKind, client: TimedClient, lookUps: number): Promise<number> {
   const items = load === "popular" ? "zipf" : "uniform";
   const limits = { oneSide: () => undefined, quantityMax: 1 };
   const names = experimentItems(itemCount).map(({ name }) => name);
@@ -56,7 +51,6 @@ async function measureHitRate(
   // Fill the cache, with the most popular items last.
   for (const name of names.toReversed()) await client.send(itemPath(name));
   for (let i = 0; i < lookUps; i++) {
-    signal.throwIfAborted();
     const name = choices.item();
     const { cache } = await client.send(itemPath(name));
     if (cache === "hit") hits++;
@@ -78,14 +72,10 @@ export async function measureCacheSizes(trial: EvaluationOptions): Promise<Cache
   for (const size of sizes) {
     const small = experimentMarketOptions(itemCount, { cache: size, words: ["--standalone"] });
     const rates = await withMarkets({ small }, trial, async (markets) => {
-      const client = new TimedClient(markets.small.url);
-      try {
-        const popular = await measureHitRate("popular", client, lookUps, signal);
-        const uniform = await measureHitRate("uniform", client, lookUps, signal);
-        return { popular, uniform, ordering: await measureHitRate("ordering", client, lookUps, signal) };
-      } finally {
-        client.close();
-      }
+      using client = openTimedClient(markets.small.url, signal);
+      const popular = await measureHitRate("popular", client, lookUps);
+      const uniform = await measureHitRate("uniform", client, lookUps);
+      return { popular, uniform, ordering: await measureHitRate("ordering", client, lookUps) };
     });
     rows.push({ size, hitRate: rates });
   }

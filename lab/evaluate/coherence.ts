@@ -3,31 +3,26 @@
  * invalidated the item.
  */
 import { assert } from "../../src/lib/assert.ts";
-import type { BarChart } from "./charts.ts";
-import { formatNumber } from "./charts.ts";
-import {
-  cacheVariants,
-  type EvaluationOptions,
-  experimentItems,
-  itemPath,
-  type MarketPair,
-  topicPath,
-} from "./experiment-market.ts";
+import { type BarChart, formatNumber, msBars } from "./charts.ts";
+import { cacheVariants, type EvaluationOptions, type MarketPair, recordOf } from "./experiment-market.ts";
 import { publishedPygmyTimes } from "./published.ts";
 import type { ReportSection, Table } from "./report.ts";
+import { operationNames, readKinds, tierBars, tierRequests } from "./tier-times.ts";
 import {
   averageTimes,
   exactTierCells,
+  openTimedClient,
   type TierTimes,
-  TimedClient,
+  type TimedReply,
   tierCells,
-  tierNames,
+  tierName,
   tiers,
 } from "./timed-client.ts";
 
 const buyCounts = { full: 1_000, quick: 20 } as const;
 const buysBeforeSwitchingMarket = 20;
-const readKinds = ["search", "lookup"] as const;
+
+type ReadTimes = Readonly<Record<(typeof readKinds)[number], number | undefined>>;
 
 export interface CoherenceResult {
   readonly buys: number;
@@ -36,26 +31,20 @@ export interface CoherenceResult {
    * The client's latency for a read that was answered from the cache. `firstRead` is that of the first read after a
    * purchase.
    */
-  readonly hit: Readonly<Record<(typeof readKinds)[number], number | undefined>>;
-  readonly firstRead: Readonly<Record<(typeof readKinds)[number], number | undefined>>;
+  readonly hit: ReadTimes;
+  readonly firstRead: ReadTimes;
   /** The percentage of first reads after a purchase that the cache answered. */
-  readonly firstReadHits: Readonly<Record<(typeof readKinds)[number], number | undefined>>;
+  readonly firstReadHits: ReadTimes;
 }
 
 const mean = (values: readonly number[]): number | undefined =>
   values.length === 0 ? undefined : values.reduce((sum, value) => sum + value, 0) / values.length;
 
-const [item = { name: "", topic: "" }] = experimentItems(1);
-const readPaths = { search: topicPath(item.topic), lookup: itemPath(item.name) } as const;
-
 /**
- * The URLs for reads from the uncached market. With `consistency=stale`, its front-end takes no cache lease, so the
+ * The URL for a read from the uncached market. With `consistency=stale`, its front-end takes no cache lease, so the
  * measurement includes no invalidations.
  */
-const staleReadPaths = {
-  search: `${readPaths.search}&consistency=stale`,
-  lookup: `${readPaths.lookup}?consistency=stale`,
-} as const;
+const stalePath = (path: string): string => `${path}${path.includes("?") ? "&" : "?"}consistency=stale`;
 
 /**
  * Measures how much latency cache invalidation adds to a purchase and to the next read. `pair` is one market with a
@@ -73,77 +62,50 @@ export async function measureCoherence(pair: MarketPair, trial: EvaluationOption
 
 async function buyAndRead(pair: MarketPair, { quick, signal }: EvaluationOptions): Promise<CoherenceResult> {
   const count = quick ? buyCounts.quick : buyCounts.full;
-  const clients = { cached: new TimedClient(pair.cached.url), uncached: new TimedClient(pair.uncached.url) };
-  const buys = { cached: [] as TierTimes[], uncached: [] as TierTimes[] };
-  const hits = { search: [] as number[], lookup: [] as number[] };
-  const firstReads = { search: [] as number[], lookup: [] as number[] };
-  const firstReadHits = { search: [] as number[], lookup: [] as number[] };
-  try {
-    while (buys.uncached.length < count) {
-      for (const cache of cacheVariants) {
-        const client = clients[cache];
-        for (let i = 0; i < buysBeforeSwitchingMarket; i++) {
-          signal.throwIfAborted();
-          const kind = readKinds[i % readKinds.length] ?? "lookup";
-          const path = (cache === "cached" ? readPaths : staleReadPaths)[kind];
-          const first = await client.send(path);
-          // The first read has filled the cache, so this one measures a hit, and the next purchase has an entry to
-          // invalidate.
-          const second = await client.send(path);
-          // Skip the first iteration: the experiment has just switched markets, so this read does not directly follow a
-          // purchase.
-          if (cache === "cached" && i > 0) {
-            firstReads[kind].push(first.times.client);
-            firstReadHits[kind].push(first.cache === "hit" ? 100 : 0);
-            if (second.cache === "hit") hits[kind].push(second.times.client);
-          }
-          buys[cache].push((await client.send("/orders", { name: item.name, quantity: 1 })).times);
-        }
+  using open = new DisposableStack();
+  const clients = recordOf(cacheVariants, (cache) => open.use(openTimedClient(pair[cache].url, signal)));
+  const buys = recordOf(cacheVariants, (): TierTimes[] => []);
+  const reads = recordOf(readKinds, (): { first: TimedReply; second: TimedReply }[] => []);
+  while (buys.uncached.length < count) {
+    for (const cache of cacheVariants) {
+      const client = clients[cache];
+      for (let i = 0; i < buysBeforeSwitchingMarket; i++) {
+        const kind = readKinds[i % readKinds.length] ?? "lookup";
+        const path = cache === "cached" ? tierRequests[kind][0] : stalePath(tierRequests[kind][0]);
+        const first = await client.send(path);
+        // The first read has filled the cache, so this one measures a hit, and the next purchase has an entry to
+        // invalidate.
+        const second = await client.send(path);
+        // Skip the first iteration: the experiment has just switched markets, so this read does not directly follow a
+        // purchase.
+        if (cache === "cached" && i > 0) reads[kind].push({ first, second });
+        buys[cache].push((await client.send(...tierRequests.buy)).times);
       }
     }
-  } finally {
-    for (const cache of cacheVariants) clients[cache].close();
   }
-  const of = (times: Record<(typeof readKinds)[number], readonly number[]>) => ({
-    search: mean(times.search),
-    lookup: mean(times.lookup),
-  });
+  const meanOf = (value: (read: (typeof reads.search)[number]) => number | []): ReadTimes =>
+    recordOf(readKinds, (kind) => mean(reads[kind].flatMap(value)));
   return {
     buys: buys.cached.length,
-    buy: { cached: averageTimes(buys.cached), uncached: averageTimes(buys.uncached) },
-    hit: of(hits),
-    firstRead: of(firstReads),
-    firstReadHits: of(firstReadHits),
+    buy: recordOf(cacheVariants, (cache) => averageTimes(buys[cache])),
+    hit: meanOf(({ second }) => (second.cache === "hit" ? second.times.client : [])),
+    firstRead: meanOf(({ first }) => first.times.client),
+    firstReadHits: meanOf(({ first }) => (first.cache === "hit" ? 100 : 0)),
   };
 }
 
-const cachedLegend = { name: "with coherent caches", tone: "first" } as const;
-const uncachedLegend = { name: "without", tone: "second" } as const;
-const hitLegend = { name: "from the cache", tone: "first" } as const;
-const afterBuyLegend = { name: "first read after a buy", tone: "third" } as const;
-
-function buyChart(title: string, cached: TierTimes, uncached: TierTimes): BarChart {
-  const groups = tiers.map((tier) => ({
-    label: tierNames[tier],
-    bars: [
-      { ...cachedLegend, value: cached[tier] },
-      { ...uncachedLegend, value: uncached[tier] },
-    ],
-  }));
-  return { kind: "bars", title, unit: "ms", groups };
-}
-
-type ReadTimes = CoherenceResult["hit"];
+const buyLegend = [
+  { name: "with coherent caches", tone: "first" },
+  { name: "without", tone: "second" },
+] as const;
+const readLegend = [
+  { name: "from the cache", tone: "first" },
+  { name: "first read after a buy", tone: "third" },
+] as const;
 
 function readChart(title: string, hit: ReadTimes, firstRead: ReadTimes): BarChart {
-  const groups = readKinds.map((kind) => ({
-    label: kind === "lookup" ? "look-up" : kind,
-    bars: [
-      { ...hitLegend, value: hit[kind] },
-      { ...afterBuyLegend, value: firstRead[kind] },
-    ],
-  }));
-  return { kind: "bars", title, unit: "ms", groups };
+  const rows = readKinds.map((kind) => [operationNames[kind], hit[kind], firstRead[kind]] as const);
+  return msBars(title, readLegend, rows);
 }
 
 /**
@@ -167,10 +129,7 @@ export function describeCoherence({
   firstReadHits,
 }: CoherenceResult): ReportSection {
   const { buyWithInvalidation, buyWithoutInvalidation } = publishedPygmyTimes;
-  const publishedHit = {
-    search: publishedPygmyTimes.cached.search.client,
-    lookup: publishedPygmyTimes.cached.lookup.client,
-  };
+  const publishedHit = recordOf(readKinds, (kind) => publishedPygmyTimes.cached[kind].client);
   const percent = (cached: TierTimes, uncached: TierTimes): string =>
     `${formatNumber(cacheOverheadPercent(cached, uncached, "client") ?? 0)} %`;
   const change = percent(buy.cached, buy.uncached);
@@ -201,14 +160,14 @@ export function describeCoherence({
     figures: [
       {
         title: "A buy",
-        legend: [cachedLegend, uncachedLegend],
+        legend: buyLegend,
         charts: [
-          buyChart("Bazaar", buy.cached, buy.uncached),
-          buyChart("Published", buyWithInvalidation, buyWithoutInvalidation),
+          tierBars("Bazaar", buyLegend, buy.cached, buy.uncached),
+          tierBars("Published", buyLegend, buyWithInvalidation, buyWithoutInvalidation),
         ],
         table: {
           caption: "Average time of a buy",
-          columns: ["buys", ...tiers.map((tier) => tierNames[tier])],
+          columns: ["buys", ...tiers.map(tierName)],
           rows: [
             ...buyRows("Bazaar", tierCells, buy.cached, buy.uncached),
             ...buyRows("Published", exactTierCells, buyWithInvalidation, buyWithoutInvalidation),
@@ -217,7 +176,7 @@ export function describeCoherence({
       },
       {
         title: "The first read after a buy",
-        legend: [hitLegend, afterBuyLegend],
+        legend: readLegend,
         charts: [
           readChart("Bazaar", hit, firstRead),
           readChart("Published", publishedHit, publishedPygmyTimes.firstRead),
@@ -229,11 +188,10 @@ export function describeCoherence({
             ["Bazaar: from the cache", hit.search, hit.lookup],
             ["Bazaar: first read after a buy", firstRead.search, firstRead.lookup],
             ["Bazaar: cache hits among those, %", firstReadHits.search, firstReadHits.lookup],
-            ["Published: from the cache", `${publishedHit.search}`, `${publishedHit.lookup}`],
+            ["Published: from the cache", ...Object.values(publishedHit).map(String)],
             [
               "Published: first read after a buy",
-              `${publishedPygmyTimes.firstRead.search}`,
-              `${publishedPygmyTimes.firstRead.lookup}`,
+              ...Object.values(publishedPygmyTimes.firstRead).map(String),
             ],
           ],
         },

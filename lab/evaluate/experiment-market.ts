@@ -46,23 +46,22 @@ export async function withMarkets<Result, Name extends string>(
   { quick, signal }: EvaluationOptions,
   use: (markets: Readonly<Record<Name, Market>>) => Promise<Result>,
 ): Promise<Result> {
-  const started: Market[] = [];
-  try {
-    const markets = {} as Record<Name, Market>;
-    for (const name of Object.keys(options) as Name[]) {
-      signal.throwIfAborted();
-      markets[name] = await Market.start(options[name]);
-      started.push(markets[name]);
-    }
-    // Wait for the initial transfer of leadership, which would disturb the measurements. A quick run skips this, since
-    // its figures are rough anyway.
-    if (!quick) for (const market of started) await market.awaitPreferredLeader();
+  await using started = new AsyncDisposableStack();
+  const markets = {} as Record<Name, Market>;
+  for (const name of Object.keys(options) as Name[]) {
     signal.throwIfAborted();
-    return await use(markets);
-  } finally {
-    await Promise.all(started.map((market) => market.close()));
+    markets[name] = started.adopt(await Market.start(options[name]), (market) => market.close());
   }
+  // Wait for the initial transfer of leadership, which would disturb the measurements. A quick run skips this, since
+  // its figures are rough anyway.
+  if (!quick) for (const market of Object.values<Market>(markets)) await market.awaitPreferredLeader();
+  signal.throwIfAborted();
+  return await use(markets);
 }
+
+/** Builds a record with a value for each of the `keys`. */
+export const recordOf = <Key extends string, Value>(keys: readonly Key[], make: (key: Key) => Value) =>
+  Object.fromEntries(keys.map((key) => [key, make(key)])) as Record<Key, Value>;
 
 /**
  * The market with a cache and the one without, which most experiments compare. Both run throughout, so that they share

@@ -6,12 +6,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Market } from "../harness/market.ts";
 import { eventually } from "../harness/wait.ts";
 import { startShop } from "../shopper/main.ts";
-import type { ShopSnapshot } from "../shopper/progress.ts";
-import type { BarChart, LineChart } from "./charts.ts";
-import { formatNumber } from "./charts.ts";
+import { formatNumber, type LineChart, msBars } from "./charts.ts";
 import { type EvaluationOptions, experimentMarketOptions, withMarkets } from "./experiment-market.ts";
 import { publishedToyStoreFailover } from "./published.ts";
 import { type ReportSection, sumField } from "./report.ts";
+import { type OrderRates, orderRateChart, orderRateLegend, sampleLoad } from "./sampled-load.ts";
 import { killByRole, type Victim } from "./victims.ts";
 
 const clientCount = 5;
@@ -24,7 +23,6 @@ const warmUpRounds = { full: 200, quick: 5 } as const;
 const itemCount = 10;
 /** The cache is small: if it held all items, the catalogs would be idle, and killing one would show nothing. */
 const cacheSize = 3;
-const sampleIntervalMs = 250;
 /** The seconds of each phase of a run: before the kill, while the process is down, and after its restart. */
 const phaseSeconds = { full: [3, 6, 4], quick: [0.3, 0.5, 0.3] } as const;
 
@@ -52,14 +50,13 @@ export interface FaultRun extends Victim {
    * Which replica was the leader, and in which term, at the end of the outage: just before the killed process was
    * restarted.
    */
-  readonly leaderAfter: string | undefined;
+  readonly leaderAfter?: string;
   /** Look-ups that missed the cache. */
   readonly misses: number;
   /** When the process was killed, and when it was restarted, in seconds since the first sample. */
-  readonly killedAt: number | undefined;
-  readonly revivedAt: number | undefined;
-  /** Confirmed orders per second. */
-  readonly rates: readonly { readonly at: number; readonly perSecond: number }[];
+  readonly killedAt?: number;
+  readonly revivedAt?: number;
+  readonly rates: OrderRates;
   readonly orders: number;
   readonly errors: number;
   readonly mismatches: number;
@@ -86,15 +83,6 @@ async function totalCacheMisses(market: Market): Promise<number> {
   return sumField(counts, "misses");
 }
 
-export function orderRatesFromSamples(samples: readonly ShopSnapshot[], startNs: number): FaultRun["rates"] {
-  return samples.slice(1).map((sample, i) => {
-    const before = samples[i] ?? sample;
-    const seconds = (sample.atNs - before.atNs) / 1e9;
-    const at = ((sample.atNs + before.atNs) / 2 - startNs) / 1e9;
-    return { at, perSecond: (sample.placed - before.placed) / seconds };
-  });
-}
-
 async function runFault(
   fault: Fault,
   market: Market,
@@ -104,52 +92,34 @@ async function runFault(
   const [before, down, after] = quick ? phaseSeconds.quick : phaseSeconds.full;
   const rate = iterationsPerSecond(quick);
   const missesBefore = await totalCacheMisses(market);
-  const shop = startShop({ url: market.url, clients: clientCount, p: 1, rate, seconds: 600, sides: "buy" });
-  const samples = [shop.snapshot()];
-  const startNs = samples[0]?.atNs ?? 0;
-  const timer = setInterval(() => samples.push(shop.snapshot()), sampleIntervalMs);
-  // Waits for the phase's duration, and then for one more confirmed order. So an outage always lies between two orders
-  // and can be measured, even on a slow machine.
-  const pause = async (seconds: number): Promise<void> => {
-    await sleep(seconds * 1_000, undefined, { signal });
-    const { placed } = shop.snapshot();
-    await eventually("an order to be confirmed", () => signal.aborted || shop.snapshot().placed > placed);
-  };
-  const now = (): number => (shop.snapshot().atNs - startNs) / 1e9;
-  let victim: Victim = { name: "", was: "" };
-  let leaderAfter: string | undefined;
-  let killedAt: number | undefined;
-  let revivedAt: number | undefined;
-  try {
+  const load = { url: market.url, clients: clientCount, rate, sides: "buy" } as const;
+  const { report, ...outage } = await sampleLoad(load, async (shop, now) => {
+    // Waits for the phase's duration, and then for one more confirmed order. So an outage always lies between two orders
+    // and can be measured, even on a slow machine.
+    const pause = async (seconds: number): Promise<void> => {
+      await sleep(seconds * 1_000, undefined, { signal });
+      const { placed } = shop.snapshot();
+      await eventually("an order to be confirmed", () => signal.aborted || shop.snapshot().placed > placed);
+    };
     await pause(before);
-    if (fault !== "none") {
-      killedAt = now();
-      victim = await killByRole(market, fault);
-      await pause(down);
-      const { leader, term } = await market.status();
-      leaderAfter = `${leader ?? "none"}, term ${term}`;
-      revivedAt = now();
-      await market.start(victim.name);
-      await market.untilHealthy();
-    }
+    if (fault === "none") return await pause(after).then(() => ({ name: "", was: "" }));
+    const killedAt = now();
+    const victim = await killByRole(market, fault);
+    await pause(down);
+    const { leader, term } = await market.status();
+    const revivedAt = now();
+    await market.start(victim.name);
+    await market.untilHealthy();
     await pause(after);
-  } finally {
-    clearInterval(timer);
-    shop.stop();
-    // Wait for the clients to finish before the market is closed. Ignore their error here, so that it cannot mask an
-    // earlier error.
-    await shop.done.catch(() => undefined);
-  }
-  const report = await shop.done;
+    return { ...victim, leaderAfter: `${leader ?? "none"}, term ${term}`, killedAt, revivedAt };
+  });
   const { requests, ordersPlaced: orders, errors, mismatchesTotal: mismatches } = report;
   const { retriesLost, retries429, retries503, retries504, writeGapMs: longestGapMs } = report;
   const repeated = retriesLost + retries429 + retries503 + retries504;
   return {
-    ...victim,
-    leaderAfter,
+    ...outage,
     misses: (await totalCacheMisses(market)) - missesBefore,
-    ...{ fault, killedAt, revivedAt, rates: orderRatesFromSamples(samples, startNs) },
-    ...{ orders, errors, mismatches, repeated, longestGapMs },
+    ...{ fault, orders, errors, mismatches, repeated, longestGapMs },
     slowestOrderMs: requests.order?.maxMs,
     slowestLookupMs: requests.lookup?.maxMs,
   };
@@ -197,37 +167,20 @@ export function findDatabaseProblem({
   );
 }
 
-function orderRateChart({ fault, name, was, rates, killedAt, revivedAt }: FaultRun, rate: number): LineChart {
+function faultChart({ fault, name, was, rates, killedAt, revivedAt }: FaultRun, rate: number): LineChart {
   const marks = [
     ...(killedAt === undefined ? [] : [{ at: killedAt, label: "killed" }]),
     ...(revivedAt === undefined ? [] : [{ at: revivedAt, label: "revived" }]),
   ];
-  return {
-    kind: "lines",
-    title: name === "" ? faultNames[fault] : `${name} killed: ${was}`,
-    x: rates.map(({ at }) => at),
-    xTicks: "scale",
-    xLabel: "seconds",
-    yLabel: "orders per second",
-    yMax: rate * 1.25,
-    series: [{ name: "orders", tone: "first", values: rates.map(({ perSecond }) => perSecond) }],
-    marks,
-  };
+  return orderRateChart(name === "" ? faultNames[fault] : `${name} killed: ${was}`, rates, rate, marks);
 }
 
 export function describeFaults(result: FaultResult): ReportSection {
   const { rate, warmUp, runs, replicas } = result;
   const total = (field: keyof typeof warmUp): string => formatNumber(sumField([warmUp, ...runs], field));
   const leader = runs.find(({ fault }) => fault === "leader");
-  const gaps: BarChart = {
-    kind: "bars",
-    title: "Longest time without a confirmed order",
-    unit: "ms",
-    groups: runs.map(({ fault, longestGapMs }) => ({
-      label: faultNames[fault],
-      bars: [{ name: "longest gap", tone: "second", value: longestGapMs }],
-    })),
-  };
+  const gapRows = runs.map(({ fault, longestGapMs }) => [faultNames[fault], longestGapMs] as const);
+  const gaps = msBars("Longest time without a confirmed order", [{ name: "gap", tone: "second" }], gapRows);
   const verdict =
     findDatabaseProblem(result) ??
     `the databases of all ${replicas.length} order replicas were equal, with the ${total("orders")} confirmed orders in each.`;
@@ -242,8 +195,8 @@ export function describeFaults(result: FaultResult): ReportSection {
     figures: [
       {
         title: "Orders per second",
-        legend: [{ name: "confirmed orders per second", tone: "first" }],
-        charts: [...runs.map((run) => orderRateChart(run, rate)), gaps],
+        legend: [orderRateLegend],
+        charts: [...runs.map((run) => faultChart(run, rate)), gaps],
         table: {
           caption: "What clients noticed",
           columns: [

@@ -97,23 +97,22 @@ export async function measureLatency(
 ): Promise<readonly LatencyMeasurement[]> {
   const rounds = quick ? roundCounts.quick : roundCounts.full;
   const items = experimentItems(10).map(({ name }) => name);
+  using open = new DisposableStack();
   const targets = cacheVariants.map((cache) => {
-    return {
-      cache,
-      items,
-      client: new BazaarClient({ url: pair[cache].url, connections: workloadClientCount }),
-    };
+    const client = new BazaarClient({ url: pair[cache].url, connections: workloadClientCount });
+    return { cache, items, client: open.adopt(client, () => client.close()) };
   });
-  try {
-    const near = await measureMarketLatencies(targets, "loopback", rounds.loopback, signal);
-    for (const cache of cacheVariants)
-      await pair[cache].ask({ verb: "slow", name: "frontends", delayMs: oneWayDelayMs, loss: 0 });
-    const far = await measureMarketLatencies(targets, "distant", rounds.distant, signal);
-    for (const cache of cacheVariants) await pair[cache].ask({ verb: "heal" });
-    return [...near, ...far];
-  } finally {
-    for (const { client } of targets) client.close();
-  }
+  const near = await measureMarketLatencies(targets, "loopback", rounds.loopback, signal);
+  for (const cache of cacheVariants)
+    await pair[cache].ask({ verb: "slow", name: "frontends", delayMs: oneWayDelayMs, loss: 0 });
+  const far = await measureMarketLatencies(targets, "distant", rounds.distant, signal);
+  for (const cache of cacheVariants) await pair[cache].ask({ verb: "heal" });
+  return [...near, ...far];
+}
+
+export function latencyChart(title: string, series: LineChart["series"], yMax = 0): LineChart {
+  const labels = { xTicks: "values", xLabel: "order probability", yLabel: "ms" } as const;
+  return { kind: "lines", title, x: orderProbabilities, ...labels, yMax, series };
 }
 
 /** Builds the figure for the measurements of one network. */
@@ -124,8 +123,7 @@ function latencyFigure(cells: readonly LatencyMeasurement[], title: string): Fig
       ...cacheLegend[cache],
       values: own.map(({ requests }) => requests[kind]?.meanMs),
     }));
-    const labels = { xTicks: "values", xLabel: "order probability", yLabel: "ms" } as const;
-    return { kind: "lines", title: requestKindLabels[kind], x: orderProbabilities, ...labels, series };
+    return latencyChart(requestKindLabels[kind], series);
   });
   const columns = [
     "order probability",

@@ -5,7 +5,7 @@
  */
 
 import { escapeHtml } from "../../src/lib/escape-html.ts";
-import { type Chart, drawChart, drawLegendKey, formatNumber, type SeriesColour } from "./charts.ts";
+import { type Chart, drawChart, drawLegendKey, formatNumber, type LegendEntry } from "./charts.ts";
 
 export interface Table {
   readonly caption: string;
@@ -20,7 +20,7 @@ export interface Table {
 /** A group of related charts with a shared legend, and a table of their numbers. */
 export interface Figure {
   readonly title: string;
-  readonly legend: readonly { readonly name: string; readonly tone: SeriesColour }[];
+  readonly legend: readonly LegendEntry[];
   readonly charts: readonly Chart[];
   readonly table: Table;
   /** Explanations below the table. */
@@ -160,7 +160,7 @@ export function renderPage({ title, introduction, facts, sections }: ReportPage)
 <body>
 <h1>${escapeHtml(title)}</h1>
 ${introduction.map((text) => `<p>${escapeHtml(text)}</p>`).join("\n")}
-<dl class="facts">${facts.map(([name, value]) => `<dt>${escapeHtml(name)}</dt><dd>${escapeHtml(value)}</dd>`).join("\n")}</dl>
+<dl class="facts">${facts.map((fact) => note(...fact)).join("\n")}</dl>
 <nav aria-label="Experiments"><ol>${links.join("\n")}</ol></nav>
 ${sections.map(renderSection).join("\n")}
 </body>

@@ -2,8 +2,7 @@
  * The tier experiment of `bazaar evaluate`: measures the time that sequential searches, look-ups and purchases spend in
  * the client, front-end, catalog and order replica, with and without a cache.
  */
-import type { BarChart } from "./charts.ts";
-import { formatNumber } from "./charts.ts";
+import { type BarChart, formatNumber, type LegendEntry, msBars } from "./charts.ts";
 import {
   cacheLegend,
   cacheVariants,
@@ -11,17 +10,19 @@ import {
   experimentItems,
   itemPath,
   type MarketPair,
+  recordOf,
   topicPath,
 } from "./experiment-market.ts";
 import { publishedPygmyTimes } from "./published.ts";
-import type { ReportSection, Table } from "./report.ts";
+import type { Figure, ReportSection } from "./report.ts";
 import {
   averageTimes,
   exactTierCells,
+  openTimedClient,
   type TierTimes,
-  TimedClient,
+  type TimedClient,
   tierCells,
-  tierNames,
+  tierName,
   tiers,
 } from "./timed-client.ts";
 
@@ -32,7 +33,8 @@ const requestCounts = { full: 1_000, quick: 50 } as const;
  */
 const requestsPerTurn = 50;
 
-export const operations = ["search", "lookup", "buy"] as const;
+export const readKinds = ["search", "lookup"] as const;
+const operations = [...readKinds, "buy"] as const;
 export const operationNames = { search: "search", lookup: "look-up", buy: "buy" } as const;
 
 type Operation = (typeof operations)[number];
@@ -44,83 +46,73 @@ export interface TierResult {
 
 const [item = { name: "", topic: "" }] = experimentItems(1);
 
-const sendByOperation: Readonly<Record<Operation, (client: TimedClient) => ReturnType<TimedClient["send"]>>> =
-  {
-    search: (client) => client.send(topicPath(item.topic)),
-    lookup: (client) => client.send(itemPath(item.name)),
-    buy: (client) => client.send("/orders", { name: item.name, quantity: 1 }),
-  };
+export const tierRequests: Readonly<Record<Operation, Parameters<TimedClient["send"]>>> = {
+  search: [topicPath(item.topic)],
+  lookup: [itemPath(item.name)],
+  buy: ["/orders", { name: item.name, quantity: 1 }],
+};
 
 export async function measureTiers(
   pair: MarketPair,
   { quick, signal }: EvaluationOptions,
 ): Promise<TierResult> {
   const count = quick ? requestCounts.quick : requestCounts.full;
-  const clients = { cached: new TimedClient(pair.cached.url), uncached: new TimedClient(pair.uncached.url) };
-  const measure = async (operation: Operation): Promise<Record<keyof MarketPair, TierTimes>> => {
-    const samples = { cached: [] as TierTimes[], uncached: [] as TierTimes[] };
-    while (samples.uncached.length < count) {
-      for (const cache of cacheVariants) {
-        for (let i = 0; i < requestsPerTurn; i++) {
-          signal.throwIfAborted();
-          samples[cache].push((await sendByOperation[operation](clients[cache])).times);
-        }
-      }
-    }
-    return { cached: averageTimes(samples.cached), uncached: averageTimes(samples.uncached) };
+  using open = new DisposableStack();
+  const clients = recordOf(cacheVariants, (cache) => open.use(openTimedClient(pair[cache].url, signal)));
+  const samples = recordOf(cacheVariants, () => recordOf(operations, (): TierTimes[] => []));
+  const takeTurn = async (operation: Operation): Promise<void> => {
+    for (const cache of cacheVariants)
+      for (let i = 0; i < requestsPerTurn; i++)
+        samples[cache][operation].push((await clients[cache].send(...tierRequests[operation])).times);
   };
-  try {
-    for (const operation of operations) {
-      for (const cache of cacheVariants)
-        for (let i = 0; i < requestsPerTurn; i++) await sendByOperation[operation](clients[cache]);
-    }
-    const search = await measure("search");
-    const lookup = await measure("lookup");
-    const buy = await measure("buy");
-    const of = (cache: keyof MarketPair) => ({
-      search: search[cache],
-      lookup: lookup[cache],
-      buy: buy[cache],
-    });
-    return { count, times: { cached: of("cached"), uncached: of("uncached") } };
-  } finally {
-    for (const cache of cacheVariants) clients[cache].close();
-  }
+  // The first turn of each operation is the warm-up.
+  for (const operation of operations) await takeTurn(operation);
+  for (const operation of operations)
+    for (let sent = 0; sent < count; sent += requestsPerTurn) await takeTurn(operation);
+  return { count, times: averageLast(count, (cache, operation) => samples[cache][operation]) };
 }
 
-const legend = cacheVariants.map((cache) => cacheLegend[cache]);
-
-type TierTimesByCacheAndOperation = Readonly<
-  Record<keyof MarketPair, Readonly<Record<Operation, TierTimes>>>
->;
-
-export function tierCharts(system: string, times: TierTimesByCacheAndOperation): readonly BarChart[] {
-  return operations.map((operation) => ({
-    kind: "bars",
-    title: `${system}: ${operationNames[operation]}`,
-    unit: "ms",
-    groups: tiers.map((tier) => ({
-      label: tierNames[tier],
-      bars: legend.map((entry, i) => ({
-        ...entry,
-        value: times[cacheVariants[i] ?? "cached"][operation][tier],
-      })),
-    })),
-  }));
+/** Averages the last `count` samples of each series. */
+export function averageLast(
+  count: number,
+  samplesOf: (cache: keyof MarketPair, operation: Operation) => readonly TierTimes[],
+): TierResult["times"] {
+  return recordOf(cacheVariants, (cache) =>
+    recordOf(operations, (operation) => averageTimes(samplesOf(cache, operation).slice(-count))),
+  );
 }
+
+/** Shows the times of several systems, with and without the cache. */
+export function tierFigure(
+  title: string,
+  systems: readonly { name: string; times: TierResult["times"]; cells?: typeof exactTierCells }[],
+): Figure {
+  const legend = Object.values(cacheLegend);
+  const charts = systems.flatMap(({ name, times: { cached, uncached } }) =>
+    operations.map((kind) =>
+      tierBars(`${name}: ${operationNames[kind]}`, legend, cached[kind], uncached[kind]),
+    ),
+  );
+  const rows = systems.flatMap(({ name, times, cells = tierCells }) =>
+    cacheVariants.flatMap((cache) =>
+      operations.map((kind) => [
+        `${name}, ${cacheLegend[cache].name}: ${operationNames[kind]}`,
+        ...cells(times[cache][kind]),
+      ]),
+    ),
+  );
+  const columns = ["requests", ...tiers.map(tierName)];
+  return { title, legend, charts, table: { caption: "Average time in milliseconds", columns, rows } };
+}
+
+export const tierBars = (title: string, legend: readonly LegendEntry[], ...times: TierTimes[]): BarChart =>
+  msBars(
+    title,
+    legend,
+    tiers.map((tier) => [tierName(tier), ...times.map((one) => one[tier])]),
+  );
 
 export function describeTiers({ count, times }: TierResult): ReportSection {
-  const rowsOf = (
-    system: string,
-    all: TierTimesByCacheAndOperation,
-    cells: (times: TierTimes) => Table["rows"][number],
-  ) =>
-    cacheVariants.flatMap((cache) =>
-      operations.map((operation) => [
-        `${system}, cache ${cache === "cached" ? "on" : "off"}: ${operationNames[operation]}`,
-        ...cells(all[cache][operation]),
-      ]),
-    );
   const client = (cache: keyof MarketPair, operation: Operation): string =>
     formatNumber(times[cache][operation].client);
   return {
@@ -133,19 +125,10 @@ export function describeTiers({ count, times }: TierResult): ReportSection {
     published:
       "The Pygmy system (tables 2 and 3 of its report): 1,000 sequential requests of each kind. Its five servers ran on three machines of a laboratory, and its client on a fourth. Its catalog time leaves out the way there and back, but for a buy it includes the calls that invalidate the cache. A buy there asked the catalog twice: for the stock, and to change it.",
     figures: [
-      {
-        title: "Bazaar and the published system",
-        legend,
-        charts: [...tierCharts("Bazaar", times), ...tierCharts("Published", publishedPygmyTimes)],
-        table: {
-          caption: "Average time in milliseconds",
-          columns: ["requests", ...tiers.map((tier) => tierNames[tier])],
-          rows: [
-            ...rowsOf("Bazaar", times, tierCells),
-            ...rowsOf("Published", publishedPygmyTimes, exactTierCells),
-          ],
-        },
-      },
+      tierFigure("Bazaar and the published system", [
+        { name: "Bazaar", times },
+        { name: "Published", times: publishedPygmyTimes, cells: exactTierCells },
+      ]),
     ],
   };
 }

@@ -2,7 +2,8 @@
  * An HTTP client that sends one request at a time over one connection, and reports how long each tier (client,
  * front-end, catalog, order replica) took.
  */
-import { Agent, request } from "node:http";
+import { Agent } from "node:http";
+import { call } from "../harness/http.ts";
 
 /** The time spent in each tier, in milliseconds. A tier that was not involved is absent. */
 export interface TierTimes {
@@ -24,12 +25,7 @@ export interface TimedReply {
 
 export const tiers = ["catalog", "order", "frontend", "client"] as const;
 
-export const tierNames = {
-  catalog: "catalog",
-  order: "order",
-  frontend: "front-end",
-  client: "client",
-} as const;
+export const tierName = (tier: keyof TierTimes): string => (tier === "frontend" ? "front-end" : tier);
 
 /** Converts tier times into the cells of a table row, one for each entry of `tiers`. */
 export const tierCells = (times: TierTimes): readonly (number | undefined)[] =>
@@ -40,8 +36,6 @@ export const tierCells = (times: TierTimes): readonly (number | undefined)[] =>
  */
 export const exactTierCells = (times: TierTimes): readonly (string | undefined)[] =>
   tierCells(times).map((value) => value?.toString());
-
-const replyTimeoutMs = 30_000;
 
 /**
  * Parses a `Server-Timing` header into the time spent in each process. The returned `frontend` time includes the waits
@@ -75,51 +69,23 @@ export function averageTimes(all: readonly TierTimes[]): TierTimes {
   return { ...reached("catalog"), ...reached("order"), frontend: mean("frontend"), client: mean("client") };
 }
 
-export class TimedClient {
-  readonly #url: string;
-  readonly #isInclusive: boolean;
-  readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
+export interface TimedClient extends Disposable {
+  /** Sends a GET, or a POST if there is a body. Rejects if the status is not 200, or if the run has been stopped. */
+  send(path: string, body?: object): Promise<TimedReply>;
+}
 
-  /** For `isInclusive`, see `parseTierTimes`. */
-  constructor(url: string, isInclusive = false) {
-    this.#isInclusive = isInclusive;
-    this.#url = url;
-  }
-
-  /**
-   * Sends a GET, or a POST if there is a body, and returns the time spent in each tier. Rejects if the status is not
-   * 200.
-   */
-  async send(path: string, body?: object): Promise<TimedReply> {
-    const sent = body === undefined ? undefined : JSON.stringify(body);
-    const headers =
-      sent === undefined ? {} : { "content-type": "application/json", "content-length": sent.length };
-    const { promise, resolve, reject } = Promise.withResolvers<TimedReply>();
-    const started = performance.now();
-    const options = { agent: this.#agent, method: sent === undefined ? "GET" : "POST", headers };
-    const pending = request(this.#url + path, options, (reply) => {
-      reply.resume();
-      reply.once("error", reject);
-      reply.once("end", () => {
-        const tookMs = performance.now() - started;
-        if (reply.statusCode !== 200)
-          return reject(
-            new Error(`the request to ${path} returned HTTP status ${reply.statusCode}; expected 200`),
-          );
-        const { "server-timing": timing = "", "x-cache": cache } = reply.headers;
-        resolve({
-          times: parseTierTimes(String(timing), tookMs, this.#isInclusive),
-          cache: cache === undefined ? cache : String(cache),
-        });
-      });
-    });
-    pending.setTimeout(replyTimeoutMs, () => pending.destroy(new Error(`${path} was not answered in time`)));
-    pending.once("error", reject);
-    pending.end(sent);
-    return await promise;
-  }
-
-  close(): void {
-    this.#agent.destroy();
-  }
+/** For `isInclusive`, see `parseTierTimes`. */
+export function openTimedClient(url: string, signal: AbortSignal, isInclusive = false): TimedClient {
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  return {
+    async send(path, body) {
+      signal.throwIfAborted();
+      const { status, headers, tookMs } = await call(url + path, { body, agent });
+      if (status !== 200)
+        throw new Error(`the request to ${path} returned HTTP status ${status}; expected 200`);
+      const times = parseTierTimes(headers.get("server-timing") ?? "", tookMs, isInclusive);
+      return { times, cache: headers.get("x-cache") };
+    },
+    [Symbol.dispose]: () => agent.destroy(),
+  };
 }

@@ -2,7 +2,7 @@
  * Low-level HTTP helpers for tests and experiments. Unlike the client library, they send a request exactly as given,
  * and never retry.
  */
-import { type IncomingMessage, request as send } from "node:http";
+import { type Agent, type IncomingMessage, request as send } from "node:http";
 import { connect } from "node:net";
 import { text as readText } from "node:stream/consumers";
 import { eventually } from "./wait.ts";
@@ -28,24 +28,34 @@ export interface HttpRequestOptions {
   readonly key?: string;
   readonly token?: string;
   readonly answerWithinMs?: number;
+  /** Keeps connections. By default, each request has its own. */
+  readonly agent?: Agent;
 }
 
 /**
- * Sends one HTTP request over a new connection. It uses `node:http`, because `fetch` takes several times as much CPU
+ * Sends one HTTP request. It uses `node:http`, because `fetch` takes several times as much CPU
  * time.
  */
 export async function call(url: string, request: HttpRequestOptions = {}): Promise<Answer> {
   const { body, text = body === undefined ? undefined : JSON.stringify(body) } = request;
-  const { method = text === undefined ? "GET" : "POST", type = "application/json", key, token } = request;
-  const headers: Record<string, string> = { connection: "close" };
+  const {
+    method = text === undefined ? "GET" : "POST",
+    type = "application/json",
+    key,
+    token,
+    agent,
+  } = request;
+  const headers: Record<string, string> = agent ? {} : { connection: "close" };
   if (text !== undefined)
     Object.assign(headers, { "content-type": type, "content-length": Buffer.byteLength(text) });
   if (key !== undefined) headers["idempotency-key"] = key;
   if (token !== undefined) headers.authorization = `Bearer ${token}`;
-  const started = performance.now();
   const signal = AbortSignal.timeout(request.answerWithinMs ?? defaultAnswerTimeoutMs);
+  const started = performance.now();
   const reply = await new Promise<IncomingMessage>((resolve, reject) => {
-    send(url, { method, headers, signal, agent: false }, resolve).on("error", reject).end(text);
+    send(url, { method, headers, signal, agent: agent ?? false }, resolve)
+      .on("error", reject)
+      .end(text);
   });
   const answer = await readText(reply);
   const tookMs = performance.now() - started;

@@ -33,6 +33,7 @@ import {
   hasExited,
   hasProcFiles,
   type Output,
+  terminate,
 } from "./processes.ts";
 import { Timeline, unexpectedExits } from "./timeline.ts";
 import { eventually, poll } from "./wait.ts";
@@ -529,13 +530,7 @@ export class Market {
 
   /** Stop all processes gracefully, as Ctrl-C does. */
   async stop(): Promise<void> {
-    const child = this.#child;
-    if (child !== undefined && !hasExited(child)) {
-      child.kill("SIGTERM");
-      const timer = setTimeout(() => child.kill("SIGKILL"), stopTimeoutMs);
-      await this.#exited;
-      clearTimeout(timer);
-    }
+    if (this.#child !== undefined) await terminate(this.#child, stopTimeoutMs);
     this.#cleanupWatchdog?.kill("SIGKILL");
   }
 

@@ -68,6 +68,15 @@ export async function bazaar(...words: readonly string[]): Promise<CommandResult
 export const hasExited = ({ exitCode, signalCode }: ChildProcess): boolean =>
   exitCode !== null || signalCode !== null;
 
+/** Sends SIGTERM, and SIGKILL after `graceMs`. Resolves when the process has exited, and its output has ended. */
+export async function terminate(child: ChildProcess, graceMs: number): Promise<void> {
+  if (hasExited(child)) return;
+  const timer = setTimeout(() => child.kill("SIGKILL"), graceMs);
+  child.kill("SIGTERM");
+  await once(child, "close");
+  clearTimeout(timer);
+}
+
 /** Whether the system describes its processes in /proc. macOS and some sandboxes do not. */
 export const hasProcFiles = existsSync("/proc/self/cmdline");
 

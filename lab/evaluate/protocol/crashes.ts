@@ -5,13 +5,13 @@ import { exitCodes } from "../../../src/lib/command-line/command-failure.ts";
 import type { DialectName } from "../../../src/protocol/dialects.ts";
 import type { Market } from "../../harness/market.ts";
 import { eventually, poll } from "../../harness/wait.ts";
-import { startShop } from "../../shopper/main.ts";
 import type { OrderOutcome } from "../../shopper/options.ts";
 import { formatCount } from "../../shopper/report-text.ts";
 import { formatNumber } from "../charts.ts";
 import { type EvaluationOptions, withMarkets } from "../experiment-market.ts";
-import { type FaultRun, orderRatesFromSamples } from "../faults.ts";
+import type { FaultRun } from "../faults.ts";
 import { type Figure, type ReportSection, sumField } from "../report.ts";
+import { orderRateChart, orderRateLegend, sampleLoad } from "../sampled-load.ts";
 import { readBazaarRecords, readPublishedRecords } from "./market-records.ts";
 import { type Reconciliation, reconcile } from "./reconcile.ts";
 import { describeReconciliation, summarizeReconciliation } from "./reconciliation-text.ts";
@@ -27,7 +27,6 @@ import {
 
 const roundsPerSecond = 40;
 const catchUpTimeoutMs = 10_000;
-const sampleIntervalMs = 250;
 /** A cache that held all items would leave the catalogs idle. */
 const cacheSize = 3;
 /** Before the kill, while the server is down, and after its restart. In a full run, the last two outlast any heartbeat. */
@@ -72,44 +71,21 @@ async function crash(
   onOrder: (outcome: OrderOutcome) => void,
 ): Promise<Crash> {
   const [beforeMs, downMs, afterMs] = quick ? phasesMs.quick : phasesMs.full;
-  const shop = startShop({
-    ...clientOptions(market, protocol),
-    p: 1,
-    rate: roundsPerSecond,
-    seconds: 600,
-    onOrder,
-  });
-  const first = shop.snapshot();
-  const samples = [first];
-  const timer = setInterval(() => samples.push(shop.snapshot()), sampleIntervalMs);
-  const mark = (label: string) => ({ label, at: (shop.snapshot().atNs - first.atNs) / 1e9 });
-  const killAndRestart = async () => {
+  const load = { ...clientOptions(market, protocol), rate: roundsPerSecond, onOrder };
+  const { report, ...outage } = await sampleLoad(load, async (shop, now) => {
     await eventually("the clients to start", () => shop.snapshot().rounds > 0);
     await sleep(beforeMs, undefined, { signal });
     const victim = await chooseVictim(market, role);
-    const killed = mark("killed");
+    const killed = { label: "killed", at: now() };
     await market.ask({ verb: "kill", name: victim, stayDown: true });
     await sleep(downMs, undefined, { signal });
-    const revived = mark("revived");
+    const revived = { label: "revived", at: now() };
     await market.start(victim);
     await eventually(`${victim} to be ready`, async () => (await market.process(victim)).life === "ready");
     await sleep(afterMs, undefined, { signal });
     return { victim, marks: [killed, revived] };
-  };
-  const fault = killAndRestart().finally(() => {
-    clearInterval(timer);
-    shop.stop();
   });
-  // The clients must finish before a failure closes the market.
-  await Promise.allSettled([fault, shop.done]);
-  const report = await shop.done;
-  return {
-    role,
-    ...(await fault),
-    ...clientCounts(report),
-    rates: orderRatesFromSamples(samples, first.atNs),
-    longestGapMs: report.writeGapMs,
-  };
+  return { role, ...outage, ...clientCounts(report), longestGapMs: report.writeGapMs };
 }
 
 async function compareReplicas(market: Market): Promise<ReplicaVerdict> {
@@ -170,7 +146,6 @@ function reconciliationMethod(protocol: DialectName): string {
 }
 
 export function describeCrashRuns(runs: readonly CrashRun[], protocol: DialectName): ReportSection {
-  const legend = { name: "confirmed orders per second", tone: "first" } as const;
   const all = runs.flatMap(({ system, crashes }) =>
     crashes.map((one) => ({ ...one, title: `${systemName(system, protocol)}: ${one.victim}` })),
   );
@@ -194,18 +169,10 @@ export function describeCrashRuns(runs: readonly CrashRun[], protocol: DialectNa
       .map(
         ([role, crashes]): Figure => ({
           title: `Killed: ${role}`,
-          legend: [legend],
-          charts: crashes.map(({ title, rates, marks }) => ({
-            kind: "lines",
-            title,
-            x: rates.map(({ at }) => at),
-            xTicks: "scale",
-            xLabel: "seconds",
-            yLabel: "orders per second",
-            yMax: roundsPerSecond * 1.25,
-            series: [{ ...legend, values: rates.map(({ perSecond }) => perSecond) }],
-            marks,
-          })),
+          legend: [orderRateLegend],
+          charts: crashes.map(({ title, rates, marks }) =>
+            orderRateChart(title, rates, roundsPerSecond, marks),
+          ),
           table: {
             caption: `What clients noticed of the killed ${role}`,
             columns: ["victim", "orders", "errors", "wrong answers", "longest time without an order, ms"],

@@ -5,7 +5,7 @@ import type { ShopReport } from "../../shopper/report.ts";
 import { formatCount } from "../../shopper/report-text.ts";
 import { formatNumber } from "../charts.ts";
 import { cacheLegend, cacheVariants, type EvaluationOptions, type MarketPair } from "../experiment-market.ts";
-import { orderProbabilities, requestKindLabels } from "../latency.ts";
+import { latencyChart, orderProbabilities, requestKindLabels } from "../latency.ts";
 import { type Figure, type ReportSection, sumField } from "../report.ts";
 import { type RequestKind, requestKinds, workloadClientCount } from "../workload.ts";
 import {
@@ -54,19 +54,12 @@ export function describeLatencyRuns(runs: readonly LatencyRun[], protocol: Diale
     const lines = systems.flatMap((system) =>
       cacheVariants.map((cache) => ({ system, ...cacheLegend[cache], values: means(system, cache, kind) })),
     );
+    const seriesOf = (system: System) => lines.filter((line) => line.system === system);
+    const yMax = Math.max(...lines.flatMap(({ values }) => values.map((ms) => ms ?? 0)));
     return {
       title: `Latency of each ${requestKindLabels[kind]}`,
       legend: Object.values(cacheLegend),
-      charts: systems.map((system) => ({
-        kind: "lines",
-        title: systemName(system, protocol),
-        x: orderProbabilities,
-        xTicks: "values",
-        xLabel: "order probability",
-        yLabel: "ms",
-        yMax: Math.max(...lines.flatMap(({ values }) => values.map((ms) => ms ?? 0))),
-        series: lines.filter((line) => line.system === system),
-      })),
+      charts: systems.map((system) => latencyChart(systemName(system, protocol), seriesOf(system), yMax)),
       table: {
         caption: `Average time of each ${requestKindLabels[kind]}, in milliseconds`,
         columns: ["order probability", ...orderProbabilities.map(String)],

@@ -1,13 +1,10 @@
-/** Reads the order logs and the stock of an experiment's market, after its clients have finished. */
-import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { createCodecs } from "../../../published/wires/all.ts";
 import { present } from "../../../src/lib/assert.ts";
 import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
-import { openDatabaseAtPosition } from "../../../src/processes/inspection/replica-files.ts";
 import { readCourseClusterFile } from "../../../src/processes/supervisor/data-directory/data-directory.ts";
 import type { DialectName } from "../../../src/protocol/dialects.ts";
-import type { Market } from "../../harness/market.ts";
+import type { Market, ProcessRow } from "../../harness/market.ts";
+import { readServerFile, readStoredLines } from "../../harness/stored-orders.ts";
 import { defaultShopOptions } from "../../shopper/options.ts";
 import { prepareShopRun } from "../../shopper/setup.ts";
 import { ampleStock } from "../experiment-market.ts";
@@ -24,18 +21,14 @@ const stockOf = (
 /** Reads each server's file, because the front-end shows only one server's data, or its own cache. */
 export async function readPublishedRecords(market: Market, protocol: DialectName): Promise<MarketRecords> {
   const definition = present(readCourseClusterFile(market.data), "cluster.json").market as MarketDefinition;
-  const read = (server: string, file: string): string => {
-    const path = join(market.replicaDirectory(server), file);
-    return existsSync(path) ? readFileSync(path, "utf8") : "";
-  };
   const logs = (await market.processes("order")).map(({ name, id, port }) => {
     const { orderFile } = createCodecs(protocol, definition, { id, port });
-    const { rows, unreadable } = orderFile.read(read(name, orderFile.name));
+    const { rows, unreadable } = orderFile.read(readServerFile(market, name, orderFile.name));
     return { name, orders: rows, unreadable };
   });
   const catalogs = (await market.processes("catalog")).map(({ name, id, port }) => {
     const { catalogFile } = createCodecs(protocol, definition, { id, port });
-    const text = read(name, catalogFile.name);
+    const text = readServerFile(market, name, catalogFile.name);
     // Pygmy's catalogs may have no file before their first change.
     return { name, stock: text === "" ? initial : stockOf(catalogFile.read(text).rows) };
   });
@@ -51,18 +44,12 @@ export async function readPublishedRecords(market: Market, protocol: DialectName
 
 /** Reads each replica's database, and looks the stock up as a client does. */
 export async function readBazaarRecords(market: Market, protocol: DialectName): Promise<MarketRecords> {
-  const reads = (await market.processes("order")).map(async ({ name }) => {
-    const database = await openDatabaseAtPosition(market.data, name);
-    try {
-      const orders = [...database.orders(database.position)].flatMap(({ order }) =>
-        order.lines.map((line) => ({ ...order, ...line })),
-      );
-      return { name, orders, unreadable: 0 };
-    } finally {
-      database.close();
-    }
+  const read = async ({ name }: ProcessRow) => ({
+    name,
+    orders: await readStoredLines(market, name),
+    unreadable: 0,
   });
-  const logs = await Promise.all(reads);
+  const logs = await Promise.all((await market.processes("order")).map(read));
   const { items } = await prepareShopRun({ ...defaultShopOptions, ...clientOptions(market, protocol) });
   return { initial, logs, catalogs: [{ name: "look-ups", stock: stockOf(items) }] };
 }

@@ -1,14 +1,13 @@
 /** Pygmy's measurements (sections 4.2 and 4.3 of its report), on its own protocol and on Bazaar. */
-import { formatNumber } from "../charts.ts";
-import { cacheLegend, cacheVariants, type EvaluationOptions, type MarketPair } from "../experiment-market.ts";
+import { formatNumber, msBars } from "../charts.ts";
+import { cacheVariants, type EvaluationOptions, recordOf } from "../experiment-market.ts";
 import { publishedPygmyTimes } from "../published.ts";
 import type { ReportSection } from "../report.ts";
-import { operationNames, operations, type TierResult, tierCharts } from "../tier-times.ts";
-import { averageTimes, type TierTimes, TimedClient, tierCells, tierNames, tiers } from "../timed-client.ts";
+import { averageLast, operationNames, readKinds, type TierResult, tierFigure } from "../tier-times.ts";
+import { averageTimes, openTimedClient, type TierTimes, type TimedClient } from "../timed-client.ts";
 import { type ComparedMarkets, type System, systemName, systems } from "./systems.ts";
 
 const paths = { search: "/search?topic=even", lookup: "/lookup?item=1", buy: "/buy?item=1" } as const;
-const readKinds = ["search", "lookup"] as const;
 
 export interface TierRun extends TierResult {
   readonly system: System;
@@ -23,46 +22,35 @@ export async function compareTiers(
   const count = quick ? 30 : 1_000;
   const warmUpCount = count / 5;
   const samples = new Map<string, TierTimes[]>();
+  using open = new DisposableStack();
   const clients = systems.flatMap((system) =>
-    cacheVariants.map((cache) => ({
-      system,
-      cache,
-      client: new TimedClient(markets[system][cache].url, system === "protocol"),
-    })),
+    cacheVariants.map((cache) => {
+      const client = open.use(openTimedClient(markets[system][cache].url, signal, system === "protocol"));
+      return { system, cache, client };
+    }),
   );
   const sample = async (series: string, client: TimedClient, path: string): Promise<void> => {
-    signal.throwIfAborted();
     const { times } = await client.send(path);
     samples.set(series, [...(samples.get(series) ?? []), times]);
   };
-  try {
-    // Buys come first: after a read, Bazaar's front-end holds a lease and gets invalidations even without a cache.
-    for (const operation of ["buy", ...readKinds] as const) {
-      for (let i = 0; i < warmUpCount + count; i++) {
-        for (const { system, cache, client } of clients) {
-          await sample(`${system} ${cache} ${operation}`, client, paths[operation]);
-          if (operation !== "buy" || cache !== "cached") continue;
-          const read = i % 2 === 0 ? "search" : "lookup";
-          await sample(`${system} first ${read}`, client, paths[read]);
-        }
+  // Buys come first: after a read, Bazaar's front-end holds a lease and gets invalidations even without a cache.
+  for (const operation of ["buy", ...readKinds] as const) {
+    for (let i = 0; i < warmUpCount + count; i++) {
+      for (const { system, cache, client } of clients) {
+        await sample(`${system} ${cache} ${operation}`, client, paths[operation]);
+        if (operation !== "buy" || cache !== "cached") continue;
+        const read = i % 2 === 0 ? "search" : "lookup";
+        await sample(`${system} first ${read}`, client, paths[read]);
       }
     }
-  } finally {
-    for (const { client } of clients) client.close();
   }
   return systems.map((system) => {
-    const mean = (series: string, last = count) =>
-      averageTimes(samples.get(`${system} ${series}`)?.slice(-last) ?? []);
-    const of = (cache: keyof MarketPair) => ({
-      search: mean(`${cache} search`),
-      lookup: mean(`${cache} lookup`),
-      buy: mean(`${cache} buy`),
-    });
-    const firstRead = {
-      search: mean("first search", count / 2).client,
-      lookup: mean("first lookup", count / 2).client,
-    };
-    return { system, count, times: { cached: of("cached"), uncached: of("uncached") }, firstRead };
+    const of = (series: string): readonly TierTimes[] => samples.get(`${system} ${series}`) ?? [];
+    const firstRead = recordOf(
+      readKinds,
+      (kind) => averageTimes(of(`first ${kind}`).slice(-count / 2)).client,
+    );
+    return { system, count, times: averageLast(count, (cache, kind) => of(`${cache} ${kind}`)), firstRead };
   });
 }
 
@@ -108,25 +96,7 @@ export function describeTierRuns(runs: readonly TierRun[]): readonly ReportSecti
       method: `After a warm-up, one client sends ${formatNumber(runs[0]?.count ?? 0)} sequential requests of each kind to each market, in turns, always for the same book. The tiers' times come from the header Server-Timing. Bazaar's times for a catalog and an order replica include the way there and back.`,
       published:
         "Tables 2 and 3 of Pygmy's report: 1,000 sequential requests of each kind, with the servers on three machines and the client on a fourth.",
-      figures: [
-        {
-          title: "With and without the cache",
-          legend: Object.values(cacheLegend),
-          charts: results.flatMap(({ name, times }) => tierCharts(name, times)),
-          table: {
-            caption: "Average time in milliseconds",
-            columns: ["requests", ...tiers.map((tier) => tierNames[tier])],
-            rows: results.flatMap(({ name, times }) =>
-              cacheVariants.flatMap((cache) =>
-                operations.map((kind) => [
-                  `${name}, ${cacheLegend[cache].name}: ${operationNames[kind]}`,
-                  ...tierCells(times[cache][kind]),
-                ]),
-              ),
-            ),
-          },
-        },
-      ],
+      figures: [tierFigure("With and without the cache", results)],
     },
     {
       id: "coherence",
@@ -146,18 +116,7 @@ export function describeTierRuns(runs: readonly TierRun[]): readonly ReportSecti
         {
           title: "A buy, and the first read after it",
           legend: [without, invalidated],
-          charts: costs.map(({ name, rows }) => ({
-            kind: "bars",
-            title: name,
-            unit: "ms",
-            groups: rows.map(([label, withoutMs, withMs]) => ({
-              label,
-              bars: [
-                { ...without, value: withoutMs },
-                { ...invalidated, value: withMs },
-              ],
-            })),
-          })),
+          charts: costs.map(({ name, rows }) => msBars(name, [without, invalidated], rows)),
           table: {
             caption: "Average time that the client waited, in milliseconds",
             columns: ["requests", without.name, invalidated.name],
