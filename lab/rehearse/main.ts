@@ -18,7 +18,7 @@ import { startMarketCopy } from "./market-copy.ts";
 import { addShopKey, fetchItemsWithComponents } from "./operator.ts";
 import { type RehearsalOptions, wantedUnitsMax } from "./options.ts";
 import { computeFileBudget, type FileBudget, watchSaturation } from "./own-limits.ts";
-import { SaleRehearsal } from "./play.ts";
+import { playSale } from "./play.ts";
 import { buildRehearsalReport, type RehearsalReport } from "./report.ts";
 import { drawRole } from "./roles.ts";
 import { measureWaitingRoomLogCost } from "./room-cost.ts";
@@ -76,7 +76,8 @@ async function rehearseOnCopy(
   );
   const readOrders = (): Promise<Order[]> => fetchOrdersAfter(client, lastOrder);
   const limit = created.unitsPerBuyer ?? highestPurchaseLimit(before) ?? 1;
-  const play = new SaleRehearsal({
+  const saturatedSeconds = watchSaturation(ended);
+  const played = await playSale({
     wantsMax: options.wantsMax ?? Math.min(limit, wantedUnitsMax),
     market,
     client,
@@ -91,8 +92,6 @@ async function rehearseOnCopy(
     readOrders,
     say,
   });
-  const saturatedSeconds = watchSaturation(ended);
-  const played = await play.run();
   const ownLimits = { saturatedSeconds: saturatedSeconds(), copyFilesMax: budget.copyFilesMax ?? null };
   say("comparing orders, feed and replicas");
   const after = await fetchItemsWithComponents(client, goods.names);

@@ -51,99 +51,62 @@ const feedPollMs = 500;
 const killPollMs = 20;
 const progressIntervalMs = 10_000;
 
-export class SaleRehearsal {
-  readonly #context: SaleRehearsalContext;
-  readonly #tally = new Tally();
-  readonly #opensMs: number;
-  readonly #group = new ClientGroup();
-  #killedLeader: string | undefined;
-  #isQueueOver = false;
-
-  constructor(setting: SaleRehearsalContext) {
-    this.#context = setting;
-    this.#opensMs = Date.parse(setting.sale.opensAt);
-  }
-
-  /** Runs the sale until all buyers have finished, or until it stalls. Rejects if a request gets no usable answer. */
-  async run(): Promise<SaleRehearsalResult> {
-    const { options, api, key, shop, sale, items, roles, wantsMax, readOrders } = this.#context;
-    const { holdSeconds, frontends, hasBuyerTokens } = options;
-    const tally = this.#tally;
-    const leadMs = 1_000 * secondsBeforeOpening(roles.length);
-    const stage: BuyerContext = {
-      ...{ api, key, shop, tally, sale: sale.name, items, opensMs: this.#opensMs, leadMs },
-      ...{ holdSeconds, frontends, hasBuyerTokens, wantsMax, start: (task) => this.#group.start(task()) },
-    };
-    for (const role of roles) {
-      const buyer = new Buyer(stage, role);
-      this.#group.start(buyer.visit(role.kind === "greedy" ? greedyTricks(buyer, stage) : undefined));
-    }
-    if (options.killsLeader) this.#group.start(this.#killLeader());
-    let stall = await this.#followFeedUntil(
-      "every buyer has an answer",
-      async () => tally.finishedBuyerCount === roles.length,
-    );
-    this.#isQueueOver = true;
-    const queueSeconds = Math.max(0, Date.now() - this.#opensMs) / 1_000;
-    const orders = await readOrders();
-    const cancelled = stall === undefined ? await this.#cancelSomeOrders(orders) : 0;
-    stall ??= await this.#followFeedUntil("the last holds and offers have ended", () =>
-      this.#haveHoldsAndOffersEnded(),
-    );
-    const seconds = (Date.now() - this.#opensMs + leadMs) / 1_000;
-    const lastOrder = orders.at(-1);
-    const lastOrderMs = lastOrder && Date.parse(lastOrder.at);
-    return { tally, queueSeconds, seconds, lastOrderMs, cancelled, killed: this.#killedLeader, stall };
-  }
+/** Runs the sale until all buyers have finished, or until it stalls. Rejects if a request gets no usable answer. */
+export async function playSale(context: SaleRehearsalContext): Promise<SaleRehearsalResult> {
+  const { market, client, api, key, shop, options, roles, sale, items, units, wantsMax, say } = context;
+  const opensMs = Date.parse(sale.opensAt);
+  const tally = new Tally();
+  const group = new ClientGroup();
+  let killedLeader: string | undefined;
+  let isQueueOver = false;
 
   /**
    * Keeps reading the change feed until `isReached` is true. If the sale makes no progress for too long, returns a
    * description of the stall instead.
    */
-  async #followFeedUntil(goal: string, isReached: () => Promise<boolean>): Promise<string | undefined> {
-    const { api, shop, sale, options, roles, say } = this.#context;
-    const tally = this.#tally;
+  async function followFeedUntil(
+    goal: string,
+    isReached: () => Promise<boolean>,
+  ): Promise<string | undefined> {
     let last = { progress: -1, atMs: 0 };
     for (let saidMs = Date.now(); ; await api.sleep(feedPollMs)) {
-      this.#group.throwIfFailed();
+      group.throwIfFailed();
       await shop.readFeed();
       if (await isReached()) return undefined;
       const nowMs = Date.now();
       const progress = tally.finishedBuyerCount + tally.holdCount + tally.offerCount + shop.payments.length;
-      if (progress !== last.progress || nowMs < this.#opensMs) last = { progress, atMs: nowMs };
+      if (progress !== last.progress || nowMs < opensMs) last = { progress, atMs: nowMs };
       const patienceSeconds =
         2 * (sale.admissionSeconds + options.holdSeconds) + Math.ceil(tally.longestPollPauseSeconds) + 60;
       if (nowMs - last.atMs > 1_000 * patienceSeconds)
         return `the sale stood still for ${patienceSeconds} s before ${goal}`;
       if (nowMs - saidMs < progressIntervalMs) continue;
       saidMs = nowMs;
-      const seconds = Math.round((nowMs - this.#opensMs) / 1_000);
+      const seconds = Math.round((nowMs - opensMs) / 1_000);
       const time = seconds < 0 ? `opens in ${-seconds} s` : `open for ${seconds} s`;
       const holds = `${tally.waitsUntilAdmitted.count} admitted, ${tally.holdCount + tally.offerCount} holds, ${shop.payments.length} payments`;
       say(`${time}: ${holds}; ${tally.finishedBuyerCount} of ${roles.length} buyers are done`);
     }
   }
 
-  async #killLeader(): Promise<void> {
-    const { market, api, roles, units, say } = this.#context;
+  async function killLeader(): Promise<void> {
     const half = Math.min(units, roles.filter(({ kind }) => kind !== "leaving").length) / 2;
     // Check the available units as well as the number of holds, because one hold of a bundle takes several units.
-    const isHalfway = (): boolean => this.#tally.holdCount >= half || this.#tally.availableUnits <= units / 2;
-    while (!isHalfway() || Date.now() < this.#opensMs) {
-      if (this.#isQueueOver) return;
+    const isHalfway = (): boolean => tally.holdCount >= half || tally.availableUnits <= units / 2;
+    while (!isHalfway() || Date.now() < opensMs) {
+      if (isQueueOver) return;
       await api.sleep(killPollMs);
     }
     await market.leader();
-    this.#killedLeader = await market.killOrPauseLeader("kill");
-    say(`killed the leader, ${this.#killedLeader}`);
+    killedLeader = await market.killOrPauseLeader("kill");
+    say(`killed the leader, ${killedLeader}`);
   }
 
   /**
    * Cancels some orders of each item, and returns how many it cancelled. The number is kept low so that the buyers on
    * the item's waiting list will buy all the freed units, even though some buyers do not pay.
    */
-  async #cancelSomeOrders(orders: readonly Order[]): Promise<number> {
-    const { client, shop, options, roles, wantsMax } = this.#context;
+  async function cancelSomeOrders(orders: readonly Order[]): Promise<number> {
     const reliable = roles.filter(({ pays }) => pays === "on-time" || pays === "twice");
     const waiting = Map.groupBy(reliable, ({ customer }) => shop.awaitedOffers.get(customer)?.item);
     const chosen = [...Map.groupBy(orders, ({ lines }) => lines[0]?.name ?? "")].flatMap(([item, own]) => {
@@ -155,16 +118,40 @@ export class SaleRehearsal {
       if (result.kind === "refused") throw refusalFailure("a cancellation", result);
     }
     const customers = new Set(chosen.map(({ customer }) => customer));
-    for (const story of this.#tally.buyerRecords)
-      if (customers.has(story.customer)) story.outcome = "cancelled";
+    for (const story of tally.buyerRecords) if (customers.has(story.customer)) story.outcome = "cancelled";
     return chosen.length;
   }
 
-  async #haveHoldsAndOffersEnded(): Promise<boolean> {
-    const { client, shop, items } = this.#context;
-    if (this.#group.running.size > 0) return false;
+  async function haveHoldsAndOffersEnded(): Promise<boolean> {
+    if (group.running.size > 0) return false;
     const awaited = new Set(Array.from(shop.awaitedOffers.values(), ({ item }) => item));
     const stock = await fetchItemsWithComponents(client, items);
     return stock.every(({ name, quantity, held }) => held === 0 && (quantity === 0 || !awaited.has(name)));
   }
+
+  const { readOrders } = context;
+  const { holdSeconds, frontends, hasBuyerTokens } = options;
+  const leadMs = 1_000 * secondsBeforeOpening(roles.length);
+  const stage: BuyerContext = {
+    ...{ api, key, shop, tally, sale: sale.name, items, opensMs, leadMs },
+    ...{ holdSeconds, frontends, hasBuyerTokens, wantsMax, start: (task) => group.start(task()) },
+  };
+  for (const role of roles) {
+    const buyer = new Buyer(stage, role);
+    group.start(buyer.visit(role.kind === "greedy" ? greedyTricks(buyer, stage) : undefined));
+  }
+  if (options.killsLeader) group.start(killLeader());
+  let stall = await followFeedUntil(
+    "every buyer has an answer",
+    async () => tally.finishedBuyerCount === roles.length,
+  );
+  isQueueOver = true;
+  const queueSeconds = Math.max(0, Date.now() - opensMs) / 1_000;
+  const orders = await readOrders();
+  const cancelled = stall === undefined ? await cancelSomeOrders(orders) : 0;
+  stall ??= await followFeedUntil("the last holds and offers have ended", () => haveHoldsAndOffersEnded());
+  const seconds = (Date.now() - opensMs + leadMs) / 1_000;
+  const lastOrder = orders.at(-1);
+  const lastOrderMs = lastOrder && Date.parse(lastOrder.at);
+  return { tally, queueSeconds, seconds, lastOrderMs, cancelled, killed: killedLeader, stall };
 }

@@ -36,39 +36,23 @@ const afterOpeningShare = 0.1;
  */
 const leavesWhenAdmittedShare = 0.25;
 
-/** Makes a weighted choice: returns the first option whose cumulative share exceeds `draw`. */
-function pickWeighted<Choice>(
+/** Makes a weighted choice: returns the first option whose cumulative share exceeds `draw`, if any. */
+function pickWeighted<Choice extends string>(
   draw: number,
-  shares: readonly (readonly [Choice, number])[],
-  rest: Choice,
-): Choice {
+  shares: Record<Choice, number>,
+): Choice | undefined {
   let end = 0;
-  for (const [choice, share] of shares) {
-    end += share;
+  for (const choice in shares) {
+    end += shares[choice];
     if (draw < end) return choice;
   }
-  return rest;
+  return undefined;
 }
 
 export function drawRole(number: number, shares: BuyerShares, random: Random): BuyerRole {
   const { greedy, leave, payLate, payTwice, payNever } = shares;
-  const kind = pickWeighted<BuyerKind>(
-    random(),
-    [
-      ["greedy", greedy],
-      ["leaving", leave],
-    ],
-    "patient",
-  );
-  const pays = pickWeighted<BuyerRole["pays"]>(
-    random(),
-    [
-      ["late", payLate],
-      ["twice", payTwice],
-      ["never", payNever],
-    ],
-    "on-time",
-  );
+  const kind = pickWeighted(random(), { greedy, leaving: leave }) ?? "patient";
+  const pays = pickWeighted(random(), { late: payLate, twice: payTwice, never: payNever }) ?? "on-time";
   // Early buyers arrive within the first 90 % of the time before the opening, so that they are still early on a slow
   // machine.
   const usual = random() < afterOpeningShare ? 0.25 * random() : -1 + 0.9 * random();

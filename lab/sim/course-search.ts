@@ -6,26 +6,17 @@
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import type { Recording } from "../check/history.ts";
 import { expectations } from "./course/expectations.ts";
-import { runTasks } from "./runner.ts";
+import { replayTask, runTasks, type SeedRange } from "./runner.ts";
 import { formatViolation, type ViolationKind, violationDescriptions } from "./world/course-violations.ts";
 import { type FaultModel, faultModels, type Task, type TaskResult } from "./world/task.ts";
 
-export interface ViolationSearchOptions {
+export interface ViolationSearchOptions extends SeedRange {
   readonly protocol: DialectName;
-  /** The first random seed to simulate. */
-  readonly from: number;
-  /** The maximum number of seeds to try. Each seed produces one simulated history. */
-  readonly seeds: number;
-  /** How long each simulated run injects faults, in virtual seconds. */
-  readonly seconds: number;
-  /** Whether to inject faults. Without faults, the search runs all seeds and expects to find no violation. */
-  readonly faults: boolean;
   /**
    * Restricts the injected faults to those of this fault model. The search then runs all seeds, and expects no
    * particular violation.
    */
   readonly model?: FaultModel | undefined;
-  readonly workers?: number;
 }
 
 /** A kind of violation, with a simulated history that proves that it can happen. */
@@ -133,8 +124,8 @@ export async function searchViolations(options: ViolationSearchOptions): Promise
     }
     return model === undefined && requiredViolations.every((kind) => proofs.has(kind));
   };
-  const limits = { limitMs: historyLimitMs, ...(workers !== undefined && { workers }) };
-  await runTasks({ tasks: tasksForAllSeeds(options), ...limits, answered: inSeedOrder(from, count) });
+  const answered = inSeedOrder(from, count);
+  await runTasks({ tasks: tasksForAllSeeds(options), limitMs: historyLimitMs, workers, answered });
   if (failure !== undefined) throw new Error(failure);
   return {
     ...sums,
@@ -158,16 +149,9 @@ export function isExpectedSearchResult(
 
 /** Run one seed with its trace and print its violations. Returns whether the result is as expected. */
 export async function replayCourse(options: ViolationSearchOptions): Promise<boolean> {
-  let rejected = false;
-  const answered = (answer: TaskResult): boolean => {
-    rejected = answer.kind === "broken";
-    const { seed } = answer;
-    if (answer.kind === "ok") console.log(`seed ${seed}: accepted ${JSON.stringify(answer.verdict)}`);
-    else console.log(`seed ${seed}: REJECTED\n${answer.message}`);
-    return true;
-  };
-  await runTasks({ tasks: [taskForSeed(options.from, options, true)], workers: 1, answered });
-  return rejected === options.faults;
+  return (
+    (await replayTask(taskForSeed(options.from, options, true), "accepted", "REJECTED")) !== options.faults
+  );
 }
 
 /** Formats the search's result for the terminal. */

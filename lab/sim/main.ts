@@ -5,28 +5,18 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runTasks } from "./runner.ts";
+import { replayTask, runTasks, type SeedRange } from "./runner.ts";
 import { Coverage } from "./world/coverage.ts";
 import type { Task, TaskResult } from "./world/task.ts";
 
-export interface SimulateOptions {
-  /** Run only this seed, with its trace. */
-  readonly seed: number | undefined;
-  readonly from: number;
-  readonly seeds: number;
+export interface SimulateOptions extends SeedRange {
   /** Runs for this many wall-clock minutes, instead of a fixed number of seeds. */
   readonly minutes: number | undefined;
-  /** How long each simulated run injects faults, in virtual seconds. */
-  readonly seconds: number;
-  readonly faults: boolean;
   /**
    * Whether the replicas keep their log in a simulated external store, such as etcd, instead of using the built-in
    * Raft.
    */
   readonly hasEngine?: boolean;
-  /** The number of processes that run simulations in parallel. Default: one for each processor. */
-  readonly workers?: number;
-  readonly json: boolean;
 }
 
 export interface SeedFailure {
@@ -76,16 +66,18 @@ function replayCommand(seed: number, { seconds, faults, hasEngine }: SimulateOpt
   return `npm run bazaar -- sim --seed ${seed} --seconds ${seconds}${faults ? "" : " --no-faults"}${log}`;
 }
 
+function taskForSeed(seed: number, { seconds, faults, hasEngine }: SimulateOptions, traced = false): Task {
+  return { seed, ms: seconds * 1_000, faults, traced, ...(hasEngine === true && { log: "engine" }) };
+}
+
 /**
  * Yields a task for each consecutive seed, until `seeds` are done or the time `endsAt` has come. Some seeds are yielded
  * twice, to check determinism.
  */
 function* generateTasks(options: SimulateOptions, endsAt: number): Generator<Task> {
-  const { from, seeds, seconds, faults, minutes } = options;
-  const log = options.hasEngine === true ? ({ log: "engine" } as const) : {};
-  const count = minutes === undefined ? seeds : Number.POSITIVE_INFINITY;
+  const count = options.minutes === undefined ? options.seeds : Number.POSITIVE_INFINITY;
   for (let i = 0; i < count && performance.now() < endsAt; i++) {
-    const task: Task = { seed: from + i, ms: seconds * 1_000, faults, traced: false, ...log };
+    const task = taskForSeed(options.from + i, options);
     yield task;
     if (i % determinismCheckEvery === 0) yield task;
   }
@@ -148,12 +140,7 @@ export async function simulate(
     return false;
   };
   const { workers } = options;
-  await runTasks({
-    tasks: generateTasks(options, endsAt),
-    ...(workers !== undefined && { workers }),
-    limitMs: historyLimitMs,
-    answered,
-  });
+  await runTasks({ tasks: generateTasks(options, endsAt), workers, limitMs: historyLimitMs, answered });
   const histories = outcomes.size;
   return {
     histories,
@@ -168,23 +155,7 @@ export async function simulate(
 
 /** Runs one seed and prints its trace. Returns whether the run violated no guarantee. */
 export async function replaySeed(options: SimulateOptions, seed: number): Promise<boolean> {
-  let fine = false;
-  const task: Task = {
-    seed,
-    ms: options.seconds * 1_000,
-    faults: options.faults,
-    traced: true,
-    ...(options.hasEngine === true && { log: "engine" as const }),
-  };
-  const answered = (answer: TaskResult): boolean => {
-    if (answer.kind === "ok") {
-      fine = true;
-      console.log(`seed ${seed}: ok ${JSON.stringify(answer.verdict)}`);
-    } else console.log(`seed ${seed}: BROKEN\n${answer.message}`);
-    return true;
-  };
-  await runTasks({ tasks: [task], workers: 1, answered });
-  return fine;
+  return await replayTask(taskForSeed(seed, options, true), "ok", "BROKEN");
 }
 
 /** The report as text. */

@@ -10,11 +10,22 @@ import type { Task, TaskResult } from "./world/task.ts";
 const hooksUrl = moduleUrl("./hooks.ts", import.meta.url).href;
 const workerFile = fileURLToPath(moduleUrl("./worker.ts", import.meta.url));
 
+export interface SeedRange {
+  readonly from: number;
+  /** The most seeds to try. Each seed produces one simulated history. */
+  readonly seeds: number;
+  /** How long each simulated run injects faults, in virtual seconds. */
+  readonly seconds: number;
+  readonly faults: boolean;
+  /** The number of processes that run simulations in parallel. Default: one for each processor. */
+  readonly workers?: number;
+}
+
 export interface RunOptions {
   readonly tasks: Iterable<Task>;
   /** The name of a deliberate bug (mutant) to inject into the simulated code, if any. */
   readonly mutant?: string;
-  readonly workers?: number;
+  readonly workers?: number | undefined;
   /** The wall-clock time limit: a worker that takes longer for one history is killed. */
   readonly limitMs?: number;
   /** Called with the result of each simulated run. If it returns true, no further runs are started. */
@@ -31,46 +42,36 @@ export class WorkerEnded extends Error {
   }
 }
 
-class WorkerProcess {
-  readonly #child: ChildProcess;
-  #pendingResult: PromiseWithResolvers<TaskResult> | undefined;
+function startWorker(mutant: string | undefined): ChildProcess {
+  // Give the workers their own compile cache. Their module loader hooks rewrite source code, and the rewritten
+  // modules would evict the unchanged ones from a shared cache.
+  const cache = getCompileCacheDir();
+  return fork(workerFile, [], {
+    execArgv: ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=64", "--import", hooksUrl],
+    env: {
+      ...process.env,
+      ...(cache !== undefined && { NODE_COMPILE_CACHE: join(cache, "sim") }),
+      ...(mutant !== undefined && { BAZAAR_SIM_MUTANT: mutant }),
+    },
+    serialization: "advanced",
+  });
+}
 
-  constructor(mutant: string | undefined) {
-    // Give the workers their own compile cache. Their module loader hooks rewrite source code, and the rewritten
-    // modules would evict the unchanged ones from a shared cache.
-    const cache = getCompileCacheDir();
-    this.#child = fork(workerFile, [], {
-      execArgv: ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=64", "--import", hooksUrl],
-      env: {
-        ...process.env,
-        ...(cache !== undefined && { NODE_COMPILE_CACHE: join(cache, "sim") }),
-        ...(mutant !== undefined && { BAZAAR_SIM_MUTANT: mutant }),
-      },
-      serialization: "advanced",
-    });
-    this.#child.on("message", (answer: TaskResult) => this.#pendingResult?.resolve(answer));
-    this.#child.on("exit", (code, signal) => {
-      this.#pendingResult?.reject(
+async function runTask(worker: ChildProcess, task: Task, limitMs: number | undefined): Promise<TaskResult> {
+  const { promise, resolve, reject } = Promise.withResolvers<TaskResult>();
+  const onExit = (code: number | null, signal: string | null): void =>
+    reject(
+      new WorkerEnded(
+        task.seed,
         new Error(`a simulation worker exited with ${signal ?? `code ${code}`} before it finished its task`),
-      );
-    });
-  }
-
-  async runTask(task: Task, limitMs: number | undefined): Promise<TaskResult> {
-    const waiting = Promise.withResolvers<TaskResult>();
-    this.#pendingResult = waiting;
-    const timer = limitMs === undefined ? undefined : setTimeout(() => this.#child.kill("SIGKILL"), limitMs);
-    this.#child.send(task);
-    try {
-      return await waiting.promise;
-    } finally {
-      clearTimeout(timer);
-    }
-  }
-
-  close(): void {
-    if (this.#child.connected) this.#child.disconnect();
-  }
+      ),
+    );
+  const timer = limitMs === undefined ? undefined : setTimeout(() => worker.kill("SIGKILL"), limitMs);
+  worker.once("message", resolve).once("exit", onExit).send(task);
+  return await promise.finally(() => {
+    clearTimeout(timer);
+    worker.off("exit", onExit);
+  });
 }
 
 /** Runs the tasks in a pool of worker processes. Rejects if a worker exits, which no simulated run should cause. */
@@ -84,18 +85,25 @@ export async function runTasks({
   const rest = tasks[Symbol.iterator]();
   let enough = false;
   const lane = async (): Promise<void> => {
-    const worker = new WorkerProcess(mutant);
+    const worker = startWorker(mutant);
     try {
-      for (let next = rest.next(); next.done !== true && !enough; next = rest.next()) {
-        const task = next.value;
-        const answer = await worker.runTask(task, limitMs).catch((cause: unknown) => {
-          throw new WorkerEnded(task.seed, cause);
-        });
-        if (answered(answer)) enough = true;
-      }
+      for (let next = rest.next(); next.done !== true && !enough; next = rest.next())
+        if (answered(await runTask(worker, next.value, limitMs))) enough = true;
     } finally {
-      worker.close();
+      if (worker.connected) worker.disconnect();
     }
   };
   await Promise.all(Array.from({ length: workers }, lane));
+}
+
+/** Runs one task, and prints its verdict with the word `passed` or `failed`. Returns whether it violated no guarantee. */
+export async function replayTask(task: Task, passed: string, failed: string): Promise<boolean> {
+  const worker = startWorker(undefined);
+  const answer = await runTask(worker, task, undefined);
+  worker.disconnect();
+  const isOk = answer.kind === "ok";
+  console.log(
+    `seed ${task.seed}: ${isOk ? `${passed} ${JSON.stringify(answer.verdict)}` : `${failed}\n${answer.message}`}`,
+  );
+  return isOk;
 }

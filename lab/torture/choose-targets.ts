@@ -1,8 +1,4 @@
-/**
- * Resolves a fault's abstract target, such as "leader" or "follower", to concrete processes. It has no side effects.
- */
-import { present } from "../../src/lib/assert.ts";
-import { integerBetween, type Random } from "../../src/lib/random.ts";
+import { pick, type Random } from "../../src/lib/random.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import type { ProcessRow } from "../harness/market.ts";
 import { type FaultTarget, type Role, rolesOfTarget } from "./fault-kinds.ts";
@@ -35,7 +31,7 @@ export function chooseTargets(
     throw new NoFaultTarget(`no process available: ${target}`);
   }
   if (target.startsWith("all")) return parts.flat();
-  return parts.map((rows) => present(rows[integerBetween(random, 0, rows.length - 1)], "a process"));
+  return parts.map((rows) => pick(random, rows));
 }
 
 const isEmpty = (rows: readonly ProcessRow[]): boolean => rows.length === 0;

@@ -40,88 +40,60 @@ export interface DirectReaderOptions {
  */
 type ReadListener = (operation: RecordedOperation) => void;
 
-interface PendingRead {
-  readonly item: string;
-  readonly start: number;
-}
-
-class DirectReader {
-  readonly #clientId: number;
-  readonly #items: readonly string[];
-  readonly #onRead: ReadListener;
-  readonly #dialer: Dialer;
-  readonly #timer: NodeJS.Timeout;
-  readonly #pendingReads = new Map<number, PendingRead>();
-  #nextCorrelationId = 1;
-
-  constructor(reading: DirectReaderOptions, number: number, port: number, read: ReadListener) {
-    this.#clientId = firstReaderClientId + number;
-    this.#items = reading.items;
-    this.#onRead = read;
-    const name = `reader-${number}`;
-    this.#dialer = new Dialer(
-      { host: "127.0.0.1", port },
-      {
-        connected: (connection) => {
-          connection.send(helloFrame, {
-            cluster: reading.cluster,
-            role: "frontend",
-            name,
-            id: latestRules,
-            incarnation: 1,
-          });
-        },
-        frame: (kind, body) => {
-          if (kind === serviceFrames.readReplies.kind)
-            for (const answer of serviceFrames.readReplies.read(body)) this.#handleReply(answer);
-        },
-        lost: () => this.#pendingReads.clear(),
-        refused: () => undefined,
-      },
-    );
-    this.#timer = setInterval(() => this.#sendRead(), reading.askEveryMs);
-  }
-
-  #sendRead(): void {
-    if (this.#pendingReads.size > maxPendingReads) return;
-    const correlationId = this.#nextCorrelationId++;
-    const item = present(this.#items[correlationId % this.#items.length], "item");
-    const question = { correlationId, freshness: { kind: "latest" }, query: { kind: "item", item } } as const;
-    const start = monotonicNs();
-    const sent = this.#dialer.send(readRequests, [question]);
-    if (sent) this.#pendingReads.set(correlationId, { item, start });
-  }
-
-  #handleReply(answer: ReadReply): void {
+function startDirectReader(
+  { cluster, items, askEveryMs }: DirectReaderOptions,
+  number: number,
+  port: number,
+  onRead: ReadListener,
+): () => void {
+  const pending = new Map<number, { readonly item: string; readonly start: number }>();
+  let nextCorrelationId = 1;
+  const handleReply = (answer: ReadReply): void => {
     const end = monotonicNs();
-    const asked = this.#pendingReads.get(answer.correlationId);
-    this.#pendingReads.delete(answer.correlationId);
+    const asked = pending.get(answer.correlationId);
+    pending.delete(answer.correlationId);
     if (asked === undefined || answer.kind === "failed") return;
     const [row] = readItemRows(answer.rows);
-    const found = { client: this.#clientId, op: "read", ...asked, end, status: row ? 200 : 404 } as const;
-    if (row === undefined) return this.#onRead(found);
+    const read = { client: firstReaderClientId + number, op: "read", ...asked, end } as const;
+    if (row === undefined) return onRead({ ...read, status: 404 });
     const { quantity, volume, priceMinor, changed: position } = row;
-    this.#onRead({ ...found, position, value: { quantity, volume, priceMinor } });
-  }
-
-  close(): void {
-    clearInterval(this.#timer);
-    this.#dialer.close();
-  }
+    onRead({ ...read, status: 200, position, value: { quantity, volume, priceMinor } });
+  };
+  const name = `reader-${number}`;
+  const hello = { cluster, role: "frontend", name, id: latestRules, incarnation: 1 } as const;
+  const dialer = new Dialer(
+    { host: "127.0.0.1", port },
+    {
+      connected: (connection) => void connection.send(helloFrame, hello),
+      frame: (kind, body) => {
+        if (kind === serviceFrames.readReplies.kind)
+          for (const answer of serviceFrames.readReplies.read(body)) handleReply(answer);
+      },
+      lost: () => pending.clear(),
+      refused: () => undefined,
+    },
+  );
+  const timer = setInterval(() => {
+    if (pending.size > maxPendingReads) return;
+    const correlationId = nextCorrelationId++;
+    const item = present(items[correlationId % items.length], "item");
+    const question = { correlationId, freshness: { kind: "latest" }, query: { kind: "item", item } } as const;
+    const start = monotonicNs();
+    if (dialer.send(readRequests, [question])) pending.set(correlationId, { item, start });
+  }, askEveryMs);
+  return () => {
+    clearInterval(timer);
+    dialer.close();
+  };
 }
 
-/** Starts several direct readers for each replica. They run until `close` is called. */
-export class DirectReaders {
-  readonly #readers: readonly DirectReader[];
-
-  constructor(reading: DirectReaderOptions, read: ReadListener) {
-    const ports = reading.ports.flatMap((port) =>
-      Array.from({ length: reading.readersPerReplica }, () => port),
-    );
-    this.#readers = ports.map((port, number) => new DirectReader(reading, number, port, read));
-  }
-
-  close(): void {
-    for (const reader of this.#readers) reader.close();
-  }
+/** Starts several direct readers for each replica. They run until the result is disposed of. */
+export function startDirectReaders(options: DirectReaderOptions, onRead: ReadListener): DisposableStack {
+  const readers = new DisposableStack();
+  const ports = options.ports.flatMap((port) =>
+    Array.from({ length: options.readersPerReplica }, () => port),
+  );
+  for (const [number, port] of ports.entries())
+    readers.defer(startDirectReader(options, number, port, onRead));
+  return readers;
 }

@@ -77,6 +77,8 @@ const pairTargets = [
 ] as const;
 const pauseDuration = { lasts: [100, 5_000] } as const;
 const linkFaultOptions = { lasts: [300, 5_000], affects: "links" } as const;
+const linkFault = (description: string): FaultDefinition =>
+  defineFault("degrade-links", description, replicaTargets, linkFaultOptions);
 
 export const faultKinds = {
   "kill-leader": defineFault("kill", "the leader killed", ["leader"]),
@@ -116,25 +118,10 @@ export const faultKinds = {
     ["leader", "front-end", "leader and front-end", "all replicas"],
     { lasts: [800, 4_000] },
   ),
-  "cut-link": defineFault("degrade-links", "a link cut", replicaTargets, linkFaultOptions),
-  "cut-one-way": defineFault(
-    "degrade-links",
-    "a link cut in one direction",
-    replicaTargets,
-    linkFaultOptions,
-  ),
-  isolate: defineFault(
-    "degrade-links",
-    "a replica isolated from all other processes",
-    replicaTargets,
-    linkFaultOptions,
-  ),
-  "isolate-one-way": defineFault(
-    "degrade-links",
-    "a replica isolated in one direction",
-    replicaTargets,
-    linkFaultOptions,
-  ),
+  "cut-link": linkFault("a link cut"),
+  "cut-one-way": linkFault("a link cut in one direction"),
+  isolate: linkFault("a replica isolated from all other processes"),
+  "isolate-one-way": linkFault("a replica isolated in one direction"),
   // The majority goes on, so the only replica that this front-end reaches falls behind. The fault outlasts a read's
   // deadline.
   "isolate-pair": defineFault(
@@ -143,13 +130,8 @@ export const faultKinds = {
     ["follower and front-end"],
     { ...linkFaultOptions, lasts: [3_500, 6_000] },
   ),
-  "slow-links": defineFault("degrade-links", "a replica's links delayed", replicaTargets, linkFaultOptions),
-  "lossy-links": defineFault(
-    "degrade-links",
-    "a replica's links delayed and lossy",
-    replicaTargets,
-    linkFaultOptions,
-  ),
+  "slow-links": linkFault("a replica's links delayed"),
+  "lossy-links": linkFault("a replica's links delayed and lossy"),
   "failed-sync": defineFault("fail-sync", "a failed fsync", replicaTargets, { lasts: [3_000, 3_000] }),
   "hung-disk": defineFault("hang-disk", "a disk that hangs", replicaTargets, { lasts: [300, 6_000] }),
   "full-disk": defineFault("fill-disk", "a full disk", [...replicaTargets, "all replicas"], {

@@ -1,9 +1,4 @@
-/**
- * Plans a network fault for one replica, or for a replica and a front-end: which links are cut or slowed. This module
- * only draws the plan. The supervisor applies it with `cut` and `slow`, and `heal` undoes it.
- */
-import { present } from "../../src/lib/assert.ts";
-import { integerBetween, type Random } from "../../src/lib/random.ts";
+import { pick, type Random } from "../../src/lib/random.ts";
 import type { ProcessRow } from "../harness/market.ts";
 
 /**
@@ -61,7 +56,7 @@ export function planLinkFault(
     return { description: `${delayMs} ms, loss ${loss}`, cuts: [], slow: { delayMs, loss } };
   }
   const { peers, oneWay } = cutKinds[kind];
-  const other = present(others[integerBetween(random, 0, others.length - 1)], "another process");
+  const other = pick(random, others);
   const isolated = peers === "one" ? [other] : others;
   const ways = oneWay ? [random() < 0.5 ? "to" : "from"] : ["to", "from"];
   const cuts = ways.flatMap((way) =>

@@ -15,7 +15,7 @@ import { integerBetween, pick, type Random, seededRandom } from "../../src/lib/r
 import { ClientGroup } from "../shopper/client-group.ts";
 import { Pacer } from "../shopper/pacer.ts";
 import type { Endpoint, OperationRecorder, PlacedOrder } from "./operation-recorder.ts";
-import { PipelinedReader } from "./pipelined-reader.ts";
+import { startPipelinedReader } from "./pipelined-reader.ts";
 import { hotItems, itemNames, topicOf, topics } from "./test-market.ts";
 
 export interface LoadOptions {
@@ -62,86 +62,53 @@ interface LoadClient {
   readonly random: Random;
 }
 
-export class LoadGenerator {
-  readonly #recorder: OperationRecorder;
-  readonly #seed: number;
+export type LoadGenerator = ReturnType<typeof startLoad>;
+
+export function startLoad(recorder: OperationRecorder, options: LoadOptions) {
+  const { writers, readers, crossReaders, rate, readRate, pipelinedEveryMs, seed = 0 } = options;
+  const { endpoints } = recorder;
   /** The first unexpected error of any client stops the load, and `waitForOrders` and `stop` rethrow it. */
-  readonly #group = new ClientGroup();
-  readonly #pipelinedReaders: PipelinedReader[] = [];
-  readonly #cancellableOrders: PlacedOrder[] = [];
-  /** How often a change was first seen at one front-end and then immediately read at another. */
-  crossReads = 0;
-  pipelinedReads = 0;
+  const group = new ClientGroup();
+  const cancellableOrders: PlacedOrder[] = [];
+  /** `crossReads` counts the changes that were first seen at one front-end and then immediately read at another. */
+  const counts = { crossReads: 0, pipelinedReads: 0 };
+  startLoops(0, writers, rate, runWriterStep);
+  startLoops(1, readers, readRate, runReaderStep);
+  startLoops(2, crossReaders, undefined, crossRead);
+  if (pipelinedEveryMs > 0)
+    for (let i = 0; i < pipelinedReadersPerEndpoint * endpoints.length; i++)
+      addPipelinedReader(i, pipelinedEveryMs);
 
-  constructor(recorder: OperationRecorder, options: LoadOptions) {
-    const { writers, readers, crossReaders, rate, readRate, pipelinedEveryMs } = options;
-    this.#recorder = recorder;
-    this.#seed = options.seed ?? 0;
-    const orders = rate === undefined ? undefined : new Pacer(rate, monotonicNs);
-    const reads = readRate === undefined ? undefined : new Pacer(readRate, monotonicNs);
-    this.#startLoops(0, writers, orders, (loadClient) => this.#runWriterStep(loadClient));
-    this.#startLoops(1, readers, reads, (loadClient) => this.#runReaderStep(loadClient));
-    this.#startLoops(2, crossReaders, undefined, (loadClient) => this.#crossRead(loadClient));
-    if (pipelinedEveryMs > 0) {
-      for (let i = 0; i < pipelinedReadersPerEndpoint * recorder.endpoints.length; i++)
-        this.#startPipelinedReader(i, pipelinedEveryMs);
-    }
-  }
-
-  /** Stop all clients, then query every placed order once more. */
-  async stop(): Promise<void> {
-    this.abandon();
-    await this.#group.finish();
-    const { placedOrderNumbers: placed, endpoints } = this.#recorder;
-    let next = 0;
-    const verify = async (client: number): Promise<void> => {
-      while (next < placed.length) {
-        const endpoint = present(endpoints[next % endpoints.length], "a front-end");
-        await this.#recorder.query(client, endpoint, present(placed[next++], "a number"));
-      }
-    };
-    await Promise.all(
-      Array.from({ length: finalQueryClientCount }, (_, i) => verify(4 * clientIdsPerKind + i)),
-    );
-    for (const endpoint of endpoints) await this.#recorder.list(0, endpoint, undefined);
-  }
-
-  /** Stop without waiting for answers, because the market is about to end. */
-  abandon(): void {
-    this.#group.stop();
-    for (const reader of this.#pipelinedReaders) reader.close();
-  }
-
-  #startLoops(
+  function startLoops(
     kind: number,
     count: number,
-    pacer: Pacer | undefined,
+    perSecond: number | undefined,
     step: (loadClient: LoadClient) => Promise<void>,
   ): void {
-    this.#recorder.endpoints.forEach((endpoint, i) => {
+    const pacer = perSecond === undefined ? undefined : new Pacer(perSecond, monotonicNs);
+    endpoints.forEach((endpoint, i) => {
       for (let n = 0; n < count; n++) {
-        const client = kind * clientIdsPerKind + n * this.#recorder.endpoints.length + i;
-        const loadClient = { client, endpoint, random: this.#randomForClient(client) };
-        this.#group.start(this.#group.repeat(() => step(loadClient), pacer));
+        const client = kind * clientIdsPerKind + n * endpoints.length + i;
+        const loadClient = { client, endpoint, random: randomForClient(client) };
+        group.start(group.repeat(() => step(loadClient), pacer));
       }
     });
   }
 
-  #randomForClient(client: number): Random {
-    return seededRandom((this.#seed % 2 ** 20) * 2 ** 32 + client);
+  function randomForClient(client: number): Random {
+    return seededRandom((seed % 2 ** 20) * 2 ** 32 + client);
   }
 
-  #drawItemName(random: Random): string {
+  function drawItemName(random: Random): string {
     return pick(random, random() < hotItemProbability ? hotItems : itemNames);
   }
 
-  async #runWriterStep({ client, endpoint, random }: LoadClient): Promise<void> {
+  async function runWriterStep({ client, endpoint, random }: LoadClient): Promise<void> {
     const line = (name: string) => ({ name, quantity: integerBetween(random, 1, 10) });
-    const name = this.#drawItemName(random);
+    const name = drawItemName(random);
     const lines = [line(name)];
-    while (random() < extraLineProbability)
-      lines.push(line(random() < 0.5 ? name : this.#drawItemName(random)));
-    const placed = await this.#recorder.order(client, endpoint, {
+    while (random() < extraLineProbability) lines.push(line(random() < 0.5 ? name : drawItemName(random)));
+    const placed = await recorder.order(client, endpoint, {
       lines,
       type: random() < 0.55 ? "buy" : "sell",
     });
@@ -149,33 +116,31 @@ export class LoadGenerator {
     if (placed === undefined) return;
     // Requests to the other front-end are not awaited, so that orders at this front-end continue while the other is
     // paused.
-    const other = this.#recorder.nextEndpoint(endpoint);
+    const other = recorder.nextEndpoint(endpoint);
     // Cancel only orders of rarely used items: cancellations would make the linearizability search on a busy item too
     // expensive.
     if (!lines.some((one) => hotItems.includes(one.name))) {
-      const orders = this.#cancellableOrders;
+      const orders = cancellableOrders;
       if (orders.push(placed) > cancellableOrdersMax) orders.shift();
       if (dice > 1 - cancelProbability) {
         const index =
           random() < newestOrderShare ? orders.length - 1 : integerBetween(random, 0, orders.length - 1);
         const order = present(orders.splice(index, 1)[0], "an order");
-        this.#group.start(this.#cancelAndRead(client, random() < 0.5 ? endpoint : other, order));
+        group.start(cancelAndRead(client, random() < 0.5 ? endpoint : other, order));
       }
     }
     if (dice > 0.1) return;
-    if (dice < 0.05) this.#group.start(this.#recorder.query(client, other, placed.number));
-    else this.#group.start(this.#recorder.lookUpItem(client, other, name));
+    if (dice < 0.05) group.start(recorder.query(client, other, placed.number));
+    else group.start(recorder.lookUpItem(client, other, name));
   }
 
   /** Reads the order at every front-end as soon as it is cancelled, while some replicas may still lack the cancellation. */
-  async #cancelAndRead(client: number, endpoint: Endpoint, placed: PlacedOrder): Promise<void> {
-    const recorder = this.#recorder;
+  async function cancelAndRead(client: number, endpoint: Endpoint, placed: PlacedOrder): Promise<void> {
     await recorder.cancel(client, endpoint, placed);
-    await Promise.all(recorder.endpoints.map((each) => recorder.query(client, each, placed.number)));
+    await Promise.all(endpoints.map((each) => recorder.query(client, each, placed.number)));
   }
 
-  async #runReaderStep({ client, endpoint, random }: LoadClient): Promise<void> {
-    const recorder = this.#recorder;
+  async function runReaderStep({ client, endpoint, random }: LoadClient): Promise<void> {
     const other = recorder.nextEndpoint(endpoint);
     const dice = random();
     if (dice < 0.04) {
@@ -187,55 +152,54 @@ export class LoadGenerator {
       await recorder.query(client, endpoint, number);
       await recorder.query(client, other, number);
     } else {
-      const name = this.#drawItemName(random);
+      const name = drawItemName(random);
       await recorder.lookUpItem(client, endpoint, name);
       await recorder.lookUpItem(client, other, name);
     }
   }
 
-  async #crossRead({ client, endpoint, random }: LoadClient): Promise<void> {
-    const other = this.#recorder.nextEndpoint(endpoint);
+  async function crossRead({ client, endpoint, random }: LoadClient): Promise<void> {
+    const other = recorder.nextEndpoint(endpoint);
     const [from, to] = random() < 0.5 ? [endpoint, other] : [other, endpoint];
-    if (random() < 0.1) await this.#crossReadOrder(client, from, to);
-    else await this.#crossReadItem(client, from, to, this.#drawItemName(random), random() < 0.8);
+    if (random() < 0.1) await crossReadOrder(client, from, to);
+    else await crossReadItem(client, from, to, drawItemName(random), random() < 0.8);
   }
 
   /** Polls an item until its state changes, and then reads it at another front-end. */
-  async #crossReadItem(
+  async function crossReadItem(
     client: number,
     from: Endpoint,
     to: Endpoint,
     name: string,
     byTopic: boolean,
   ): Promise<void> {
-    const recorder = this.#recorder;
     const before = await recorder.lookUpItem(client, from, name);
-    const isChanged = await this.#pollFor(async () => {
+    const isChanged = await pollFor(async () => {
       const now = await recorder.lookUpItem(client, from, name);
       if (now === undefined || before === undefined) return undefined;
       return now.position !== before.position || now.quantity !== before.quantity;
     });
     if (!isChanged) return;
-    this.crossReads++;
+    counts.crossReads++;
     const topic = byTopic ? topicOf(name) : undefined;
     await Promise.all([recorder.lookUpItem(client, to, name), recorder.list(client, to, topic)]);
   }
 
   /** Polls the next order number until an order has it, and then reads the order at another front-end. */
-  async #crossReadOrder(client: number, from: Endpoint, to: Endpoint): Promise<void> {
-    const { nextNumber } = this.#recorder;
-    if (!(await this.#pollFor(() => this.#recorder.query(client, from, nextNumber)))) return;
-    this.crossReads++;
-    await this.#recorder.query(client, to, nextNumber);
+  async function crossReadOrder(client: number, from: Endpoint, to: Endpoint): Promise<void> {
+    const { nextNumber } = recorder;
+    if (!(await pollFor(() => recorder.query(client, from, nextNumber)))) return;
+    counts.crossReads++;
+    await recorder.query(client, to, nextNumber);
   }
 
   /**
    * Polls `condition` for up to `crossReadTimeoutNs`, and returns whether it became true. It gives up at once if
    * `condition` returns `undefined`.
    */
-  async #pollFor(condition: () => Promise<boolean | undefined>): Promise<boolean> {
+  async function pollFor(condition: () => Promise<boolean | undefined>): Promise<boolean> {
     const until = monotonicNs() + crossReadTimeoutNs;
-    while (monotonicNs() < until && !this.#group.signal.aborted) {
+    while (monotonicNs() < until && !group.signal.aborted) {
       const isTrue = await condition();
       if (isTrue !== false) return isTrue === true;
       await sleep(crossReadPollMs);
@@ -243,34 +207,60 @@ export class LoadGenerator {
     return false;
   }
 
-  #startPipelinedReader(number: number, everyMs: number): void {
-    const recorder = this.#recorder;
+  function addPipelinedReader(number: number, everyMs: number): void {
     const client = 3 * clientIdsPerKind + number;
-    const random = this.#randomForClient(client);
-    const endpoint = present(recorder.endpoints[number % recorder.endpoints.length], "a front-end");
+    const random = randomForClient(client);
+    const endpoint = present(endpoints[number % endpoints.length], "a front-end");
     const path = (): string => {
-      const name = this.#drawItemName(random);
+      const name = drawItemName(random);
       return random() < pipelinedListShare ? endpoint.listPath(topicOf(name)) : endpoint.itemPath(name);
     };
-    const reader = new PipelinedReader(endpoint.port, everyMs, path, (answer) => {
-      this.pipelinedReads++;
-      this.#group.start(recorder.recordPipelinedRead(client, endpoint, answer));
+    const close = startPipelinedReader(endpoint.port, everyMs, path, (answer) => {
+      counts.pipelinedReads++;
+      group.start(recorder.recordPipelinedRead(client, endpoint, answer));
     });
-    this.#pipelinedReaders.push(reader);
+    group.signal.addEventListener("abort", close);
   }
 
-  /** Waits until `orders` more writes (orders or cancellations) have been answered. Throws after `withinMs`. */
-  async waitForOrders(orders: number, withinMs = 60_000): Promise<void> {
-    const { writeAnswerTimesNs: answered } = this.#recorder;
-    const target = answered.length + orders;
-    const until = performance.now() + withinMs;
-    while (answered.length < target) {
-      this.#group.throwIfFailed();
-      if (performance.now() > until)
-        throw new Error(
-          `expected the market to answer ${orders} more orders within ${withinMs} ms, but it answered fewer`,
-        );
-      await sleep(5);
-    }
-  }
+  return {
+    counts,
+
+    /** Stop all clients, then query every placed order once more. */
+    async stop(): Promise<void> {
+      group.stop();
+      await group.finish();
+      const { placedOrderNumbers: placed } = recorder;
+      let next = 0;
+      const verify = async (client: number): Promise<void> => {
+        while (next < placed.length) {
+          const endpoint = present(endpoints[next % endpoints.length], "a front-end");
+          await recorder.query(client, endpoint, present(placed[next++], "a number"));
+        }
+      };
+      await Promise.all(
+        Array.from({ length: finalQueryClientCount }, (_, i) => verify(4 * clientIdsPerKind + i)),
+      );
+      for (const endpoint of endpoints) await recorder.list(0, endpoint, undefined);
+    },
+
+    /** Stop without waiting for answers, because the market is about to end. */
+    abandon(): void {
+      group.stop();
+    },
+
+    /** Waits until `orders` more writes (orders or cancellations) have been answered. Throws after `withinMs`. */
+    async waitForOrders(orders: number, withinMs = 60_000): Promise<void> {
+      const { writeAnswerTimesNs: answered } = recorder;
+      const target = answered.length + orders;
+      const until = performance.now() + withinMs;
+      while (answered.length < target) {
+        group.throwIfFailed();
+        if (performance.now() > until)
+          throw new Error(
+            `expected the market to answer ${orders} more orders within ${withinMs} ms, but it answered fewer`,
+          );
+        await sleep(5);
+      }
+    },
+  };
 }

@@ -1,8 +1,3 @@
-/**
- * `bazaar torture`: runs a market of real processes under load, injects every kind of fault that Bazaar promises to
- * survive, and checks every answer that the clients got.
- */
-import { randomInt } from "node:crypto";
 import { cpSync, mkdtempSync, readlinkSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -69,11 +64,6 @@ function writeGapsAfterFaults(faults: readonly InjectedFault[], answered: readon
   };
 }
 
-/** Draws a random seed, for a run without `--seed`. */
-export function randomSeed(): number {
-  return randomInt(2 ** 32);
-}
-
 /** Moves each replica to its own in-memory disk, which the `full-disk` fault can fill. This restarts the market. */
 async function moveReplicasToOwnDisks(market: Market, disks: Map<string, ResizableDisk>): Promise<void> {
   const replicas = await market.processes("order");
@@ -112,14 +102,7 @@ function reportStatistics(
   { rounds, injected, skipped }: Nemesis,
   { seconds, recorder, load, directReads, judged, undecided, events }: RecordedRun,
 ) {
-  const {
-    writeAnswerTimesNs: answered,
-    placedOrderNumbers: placed,
-    refused,
-    cancelled,
-    readCounts: counts,
-    resent,
-  } = recorder;
+  const answered = recorder.writeAnswerTimesNs;
   const leaderFaults = injected.filter(({ leader }) => leader);
   return {
     seconds: Math.round(seconds * 10) / 10,
@@ -129,16 +112,16 @@ function reportStatistics(
     operations: {
       judged: judged.operations,
       undecidedItems: undecided,
-      ordersPlaced: placed.length,
-      ordersRefused: refused,
-      ordersCancelled: cancelled,
+      ordersPlaced: recorder.placedOrderNumbers.length,
+      ordersRefused: recorder.refused,
+      ordersCancelled: recorder.cancelled,
       ordersUnknown: judged.unknown,
-      reads: counts.read,
+      reads: recorder.readCounts.read,
       directReads,
-      lists: counts.list,
-      queries: counts.query,
-      deliveries: load.crossReads,
-      ordersResent: resent,
+      lists: recorder.readCounts.list,
+      queries: recorder.readCounts.query,
+      deliveries: load.counts.crossReads,
+      ordersResent: recorder.resent,
     },
     leaderGaps: writeGapsAfterFaults(leaderFaults, answered),
     longestGapMs: longestGapMs(answered),

@@ -10,7 +10,7 @@
 import { connect, type Socket } from "node:net";
 import { monotonicNs } from "../../src/client/clock.ts";
 import { present } from "../../src/lib/assert.ts";
-import { createReplySplitter, type RawReply } from "../harness/reply-splitter.ts";
+import { createReplySplitter } from "../harness/reply-splitter.ts";
 
 export interface PipelinedAnswer {
   readonly path: string;
@@ -24,79 +24,42 @@ export interface PipelinedAnswer {
 
 /** The maximum number of unanswered requests. At the limit, no more are sent. */
 const maxPendingRequests = 500;
-const reconnectMs = 50;
 
-export class PipelinedReader {
-  readonly #port: number;
-  readonly #nextPath: () => string;
-  readonly #onAnswer: (answer: PipelinedAnswer) => void;
-  readonly #timer: NodeJS.Timeout;
-  #socket: Socket | undefined;
-  #reconnectTimer: NodeJS.Timeout | undefined;
-  #pendingRequests: { readonly path: string; readonly start: number }[] = [];
-  #stopped = false;
-
-  constructor(
-    port: number,
-    everyMs: number,
-    nextPath: () => string,
-    answered: (answer: PipelinedAnswer) => void,
-  ) {
-    this.#port = port;
-    this.#nextPath = nextPath;
-    this.#onAnswer = answered;
-    this.#connect();
-    this.#timer = setInterval(() => this.#sendRead(), everyMs);
-  }
-
-  /** Stops reading and closes the connection. Unanswered reads need not be recorded, because a read has no effect. */
-  close(): void {
-    this.#stopped = true;
-    clearInterval(this.#timer);
-    clearTimeout(this.#reconnectTimer);
-    this.#socket?.destroy();
-  }
-
-  #connect(): void {
-    const socket = connect({ port: this.#port, host: "127.0.0.1", noDelay: true });
-    this.#socket = socket;
-    this.#pendingRequests = [];
-    socket.setEncoding("latin1");
+/** Returns a function that stops reading. Unanswered reads need not be recorded, because a read has no effect. */
+export function startPipelinedReader(
+  port: number,
+  everyMs: number,
+  nextPath: () => string,
+  onAnswer: (answer: PipelinedAnswer) => void,
+): () => void {
+  let pending: Pick<PipelinedAnswer, "path" | "start">[] = [];
+  const open = (): Socket => {
+    pending = [];
     let end = 0;
-    const split = createReplySplitter((reply) => this.#handleReply(reply, end));
-    socket.on("data", (text: string) => {
-      end = monotonicNs();
-      split(text);
+    const split = createReplySplitter(({ status, body, header }) => {
+      const asked = present(pending.shift(), "a request for every answer");
+      const position = Number(header("bazaar-position") ?? -1);
+      onAnswer({ ...asked, end, status, position, cache: header("x-cache"), body });
     });
-    // Errors are expected when the front-end is killed. The `close` handler below reconnects.
-    socket.on("error", () => undefined);
-    socket.on("close", () => {
-      if (!this.#stopped) this.#reconnectTimer = setTimeout(() => this.#connect(), reconnectMs);
-    });
-  }
-
-  #sendRead(): void {
-    const socket = this.#socket;
-    if (
-      socket === undefined ||
-      socket.connecting ||
-      socket.destroyed ||
-      this.#pendingRequests.length > maxPendingRequests
-    )
-      return;
-    const path = this.#nextPath();
-    this.#pendingRequests.push({ path, start: monotonicNs() });
+    const opened = connect({ port, host: "127.0.0.1", noDelay: true }).setEncoding("latin1");
+    // Errors are expected when the front-end is killed. The timer then connects again.
+    return opened
+      .on("error", () => undefined)
+      .on("data", (text: string) => {
+        end = monotonicNs();
+        split(text);
+      });
+  };
+  let socket = open();
+  const timer = setInterval(() => {
+    if (socket.destroyed) socket = open();
+    if (socket.connecting || pending.length > maxPendingRequests) return;
+    const path = nextPath();
+    pending.push({ path, start: monotonicNs() });
     socket.write(`GET ${path} HTTP/1.1\r\nhost: bazaar\r\n\r\n`);
-  }
-
-  #handleReply({ status, body, header }: RawReply, end: number): void {
-    this.#onAnswer({
-      ...present(this.#pendingRequests.shift(), "a request for every answer"),
-      end,
-      status,
-      position: Number(header("bazaar-position") ?? -1),
-      cache: header("x-cache"),
-      body,
-    });
-  }
+  }, everyMs);
+  return () => {
+    clearInterval(timer);
+    socket.destroy();
+  };
 }

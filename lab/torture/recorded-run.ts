@@ -1,16 +1,11 @@
-/**
- * Runs load against a market while a callback injects faults, queries every order once more at the end, and checks all
- * answers that the clients got. `bazaar torture` and the tests in test/proof share this, and differ only in their
- * faults.
- */
-import { setTimeout as sleep } from "node:timers/promises";
 import { monotonicNs } from "../../src/client/clock.ts";
+import { within } from "../../src/lib/waiting.ts";
 import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 import { formatVerdict, type VerifyOptions, verifyHistory } from "../check/main.ts";
 import type { Market } from "../harness/market.ts";
-import { type DirectReaderOptions, DirectReaders } from "./direct-readers.ts";
-import { FaultInjector, type FaultTools } from "./fault-injector.ts";
-import { LoadGenerator, type LoadOptions } from "./load-generator.ts";
+import { type DirectReaderOptions, startDirectReaders } from "./direct-readers.ts";
+import { createFaultInjector, type FaultInjector, type FaultTools } from "./fault-injector.ts";
+import { type LoadGenerator, type LoadOptions, startLoad } from "./load-generator.ts";
 import { OperationRecorder } from "./operation-recorder.ts";
 
 /** The time limit for the market to become healthy. It allows for recoveries and state copies on a busy machine. */
@@ -78,18 +73,18 @@ export async function runRecordedLoad(
     file: history,
     nextNumber: Math.max(0, ...processes.map(({ orders = 0 }) => orders)),
   });
-  const load = new LoadGenerator(recorder, options);
+  const load = startLoad(recorder, options);
   const ports = processes.filter(({ role }) => role === "order").map(({ port }) => port);
   let directReads = 0;
   const direct =
     directReaders &&
-    new DirectReaders({ cluster: market.clusterName, ports, ...directReaders }, (read) => {
+    startDirectReaders({ cluster: market.clusterName, ports, ...directReaders }, (read) => {
       directReads++;
       if (read.value === undefined) anomalies.push(`P4 a replica does not know ${read.item}`);
       // Ignore the error here: if the history cannot be written, `recorder.end` reports that.
       recorder.add(read)?.catch(() => undefined);
     });
-  const injector = new FaultInjector(market, tools);
+  const injector = createFaultInjector(market, tools);
   const began = monotonicNs();
   let seconds = 0;
   try {
@@ -98,7 +93,7 @@ export async function runRecordedLoad(
     seconds = (monotonicNs() - began) / 1e9;
     await injector.repairAll();
     const why = await waitForHealthOrExplain(market);
-    direct?.close();
+    direct?.dispose();
     if (why === undefined) {
       print("no fault is active any more; querying every acknowledged order once more");
       if (!(await stopLoadWithinTimeout(load, recorder)))
@@ -113,7 +108,7 @@ export async function runRecordedLoad(
     load.abandon();
     anomalies.push(`the run itself failed: ${error instanceof Error ? error.stack : String(error)}`);
   } finally {
-    direct?.close();
+    direct?.dispose();
     await recorder.end();
   }
   recorder.writeAnswerTimesNs.sort((a, b) => a - b);
@@ -151,8 +146,7 @@ async function stopLoadWithinTimeout(
   { placedOrderNumbers: placed }: OperationRecorder,
 ): Promise<boolean> {
   const withinMs = finalQueriesBaseTimeoutMs + placed.length * finalQueriesTimeoutPerOrderMs;
-  const late = sleep(withinMs, false, { ref: false });
-  const isInTime = await Promise.race([load.stop().then(() => true), late]);
+  const isInTime = (await within(withinMs, load.stop())) !== "late";
   if (!isInTime) load.abandon();
   return isInTime;
 }

@@ -13,7 +13,7 @@
  * - every fault ends, and all processes are started again.
  */
 import { assert, present } from "../../src/lib/assert.ts";
-import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
+import { integerBetween, pick, type Random, seededRandom } from "../../src/lib/random.ts";
 import {
   damagesDisk,
   type FaultKind,
@@ -95,10 +95,6 @@ function canOverlap(faults: readonly PlannedFault[], further: PlannedFault, shap
   if (damaged > maxMinoritySize(shape.orders)) return false;
   const affected = new Set(faults.flatMap(({ kind, target }) => resourcesAffectedBy(kind, target)));
   return resourcesAffectedBy(further.kind, further.target).every((one) => !affected.has(one));
-}
-
-function pick<T>(random: Random, values: readonly T[]): T {
-  return present(values[integerBetween(random, 0, values.length - 1)], "a value");
 }
 
 function shuffled<T>(random: Random, values: readonly T[]): T[] {

@@ -183,11 +183,11 @@ function reportLoad(
   );
   findings.addFigure("orders answered from memory", replayed);
   findings.addFigure("reads of an item", counts.read);
-  findings.addFigure("of them without waiting", load.pipelinedReads);
+  findings.addFigure("of them without waiting", load.counts.pipelinedReads);
   findings.addFigure("reads of a replica itself", directReads);
   findings.addFigure("lists", counts.list);
   findings.addFigure("order queries", counts.query);
-  findings.addFigure("deliveries between front-ends", load.crossReads);
+  findings.addFigure("deliveries between front-ends", load.counts.crossReads);
   endpoints.forEach(({ readCountsByCacheResult: caches }, i) => {
     const total = [...caches.values()].reduce((sum, count) => sum + count, 0);
     const shares = ["hit", "miss", "bypass"].map(

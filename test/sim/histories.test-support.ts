@@ -29,14 +29,12 @@ export function testSimulatedHistories({
   const log = hasEngine ? "an external engine" : "the embedded log";
   test(`${seeds} simulated runs of ${seconds} virtual seconds with random faults on ${log} violate none of Bazaar's guarantees`, async () => {
     const options = {
-      seed: undefined,
       from: from + testSeed,
       seeds,
       minutes: undefined,
       seconds,
       faults: true,
       hasEngine,
-      json: false,
       // Use one worker for short runs: each worker compiles the whole system, which takes longer than a few
       // simulations.
       ...(!isFullDepth && { workers: 1 }),

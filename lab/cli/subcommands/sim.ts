@@ -36,16 +36,8 @@ export async function run(flags: FlagsOf<"sim">): Promise<ExitCode> {
   if (log === "course") return await simulateCourseProtocol(flags);
   const { seed, seeds, minutes, seconds = defaultSecondsByLog.embedded, json } = flags;
   const from = flags.from ?? randomFirstSeed();
-  const options: SimulateOptions = {
-    seed,
-    from,
-    seeds,
-    minutes,
-    seconds,
-    faults: !flags["no-faults"],
-    json,
-    hasEngine: flags.log === "engine",
-  };
+  const faults = !flags["no-faults"];
+  const options: SimulateOptions = { from, seeds, minutes, seconds, faults, hasEngine: log === "engine" };
   if (seed !== undefined) return (await replaySeed(options, seed)) ? exitCodes.ok : exitCodes.verification;
   if (!json) process.stderr.write(`seeds from ${from}\n`);
   const report = await simulate(options, ({ message, replay: command, history }) => {

@@ -1,10 +1,11 @@
 /** `torture`: starts a market, injects faults under load, and checks every reply that its clients received. */
 
+import { randomInt } from "node:crypto";
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
 import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import { type ExitCode, usageFailure } from "../../../src/lib/command-line/command-failure.ts";
 import { parseFaultsFlag } from "../../torture/fault-kinds.ts";
-import { randomSeed, torture } from "../../torture/main.ts";
+import { torture } from "../../torture/main.ts";
 import { formatTortureReport, tortureExitCode } from "../../torture/report.ts";
 
 export async function run(flags: FlagsOf<"torture">): Promise<ExitCode> {
@@ -17,7 +18,7 @@ export async function run(flags: FlagsOf<"torture">): Promise<ExitCode> {
   }
   const { seconds, clients, rate, frontends, catalogs, record } = flags;
   const shape = { orders: Number(flags.orders), frontends, catalogs };
-  const seed = flags.seed ?? randomSeed();
+  const seed = flags.seed ?? randomInt(2 ** 32);
   const options = { ...shape, seconds, clients, rate, seed, kinds: chosen.kinds };
   // On the first signal, the run undoes its faults, checks the history so far, and removes its files.
   const stopped = new AbortController();
