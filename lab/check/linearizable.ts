@@ -75,7 +75,7 @@ export interface LinearizableVerdict {
 
 export function checkLinearizable(
   history: Recording,
-  bounds: { readonly configurationsMax?: number } = {},
+  { configurationsMax = defaultMaxConfigurations }: { readonly configurationsMax?: number } = {},
 ): LinearizableVerdict {
   const requests = mergeRequests(history);
   const { unrequested, contradictions: ofFeatures, objects } = runFeatureModels(history, requests);
@@ -87,7 +87,7 @@ export function checkLinearizable(
   ].map(({ message, operations }) => ({ violation: { rule: "linearizable", message, operations } }));
   const items: ItemVerdict[] = [];
   for (const item of buildSearchTasksByItem(history, requests, unrequested)) {
-    const result = searchLinearization(item, bounds.configurationsMax ?? defaultMaxConfigurations);
+    const result = searchLinearization(item, configurationsMax);
     const { kind, configurations } = result;
     const { name, isExact, tasks } = item;
     items.push({ item: name, kind, exact: isExact, operations: tasks.length, configurations });
@@ -98,12 +98,7 @@ export function checkLinearizable(
     contradictions.push({ violation: { rule: "linearizable", message, operations }, deadEnd });
   }
   for (const object of objects) {
-    const result = searchObject(
-      object,
-      history.operations,
-      requests,
-      bounds.configurationsMax ?? defaultMaxConfigurations,
-    );
+    const result = searchObject(object, history.operations, requests, configurationsMax);
     const { kind, operations, configurations } = result;
     items.push({ item: object.name, kind, exact: true, operations, configurations });
     if (kind === "illegal")

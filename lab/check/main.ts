@@ -241,21 +241,18 @@ export function formatVerdict(result: VerifyResult): string {
       const except =
         inexact === undefined ? "" : ` except where restocks may have changed them: ${inexact.join(", ")}`;
       const isCompared = complete && reads + lists > 0;
+      const unchecked = [
+        complete && !isCompared && "whether the stock adds up, because no look-up showed it",
+        uncheckedRefusals &&
+          `${plural(uncheckedRefusals, "refusal")} that did not blame the stock; if one means "out of stock", list its reply under "outOfStock" in a mapping`,
+        result.uncheckedRestocks && "whether a sold-out item was refilled, and shown so, in time",
+        unanswered &&
+          `${plural(unanswered, "operation")} that got no usable answer, such as a timeout or a server error`,
+      ];
       return [
         `${formatSummary(result)}${isCompared ? `, values exact${except}` : ""}\n`,
         formatSearchReport(linearizable),
-        complete && !isCompared
-          ? "not checked: whether the stock adds up, because no look-up showed it\n"
-          : "",
-        uncheckedRefusals === undefined
-          ? ""
-          : `not checked: ${plural(uncheckedRefusals, "refusal")} that did not blame the stock; if one means "out of stock", list its reply under "outOfStock" in a mapping\n`,
-        result.uncheckedRestocks
-          ? "not checked: whether a sold-out item was refilled, and shown so, in time\n"
-          : "",
-        unanswered === undefined
-          ? ""
-          : `not checked: ${plural(unanswered, "operation")} that got no usable answer, such as a timeout or a server error\n`,
+        ...unchecked.filter(Boolean).map((what) => `not checked: ${what}\n`),
       ].join("");
     }
     case "illegal": {

@@ -38,8 +38,44 @@ export function checkRealTime(
   requests: MergedRequests,
   findings: ViolationCollector,
 ): PositionLowerBounds {
+  /**
+   * Among the completed operations, the one with the highest log position, and the one with the highest order number.
+   */
+  let highestPositionOperation: Operation | undefined;
+  let highestNumberOperation: Operation | undefined;
+  let highestSeenPosition = positionOf(undefined);
+  /** For each item, the completed operation that reported its latest change. */
+  const lastSeenChangeByItem = new Map<string, Operation>();
+  /** For each order number, the first completed operation that reported its cancellation. */
+  const seenCancellationByNumber = new Map<number | undefined, Operation>();
+  /**
+   * A cursor over all operations that changed an item, sorted by log position. As `highestSeenPosition` advances, they
+   * are moved to `lastChangeByItem`.
+   */
+  const remainingChanges = new Cursor(
+    operations.filter(reportsItemChange).sort((a, b) => positionOf(a) - positionOf(b)),
+  );
+  /** For each hold, the confirmation or release that took effect. */
+  const endingOperationByHold = new Map<string | undefined, Operation>();
+  /** For each hold, the highest log position at which it is known not to have expired yet. */
+  const lastUnexpiredPositionByHold = new Map<string | undefined, number>();
+  /**
+   * For each item with an expired hold: the operation whose answer showed the expiry (`told`), and a log position at
+   * which the hold had not yet expired (`after`).
+   */
+  const seenExpiryByItem = new Map<string, { readonly after: number; readonly told: Operation }>();
+  /**
+   * For each item, the operation that made its latest change at or before `highestSeenPosition`. That operation may not
+   * have completed yet.
+   */
+  const lastChangeByItem = new Map<string, Operation>();
+  for (const { operation, outcome } of requests.writes) {
+    const { op, hold } = operation;
+    if (outcome === "done" && (op === "confirm-hold" || op === "release-hold"))
+      endingOperationByHold.set(hold, operation);
+  }
+
   const floors = new Map<MergedWrite, number>();
-  const sweep = new RealTimeSweep(operations, requests, findings);
   const observations = operations.flatMap((one) => {
     if (one.op === "list") return splitListRows(one);
     return isWrite(one) ? [] : [one];
@@ -50,87 +86,34 @@ export function checkRealTime(
     .sort((a, b) => endTimeOf(a) - endTimeOf(b));
   const ended = new Cursor(answered);
   for (const one of begun) {
-    for (const earlier of ended.takeWhile((other) => endTimeOf(other) < one.start))
-      sweep.recordCompleted(earlier);
-    if (!("outcome" in one)) sweep.checkObservation(one);
+    for (const earlier of ended.takeWhile((other) => endTimeOf(other) < one.start)) recordCompleted(earlier);
+    if (!("outcome" in one)) checkObservation(one);
     else if (one.outcome === "unknown") {
-      floors.set(one, sweep.highestSeenPosition);
-      if (one.operation.op === "expire-hold") sweep.recordEarliestExpiry(one);
-    } else sweep.checkWrite(one);
+      floors.set(one, highestSeenPosition);
+      if (one.operation.op === "expire-hold") recordEarliestExpiry(one);
+    } else checkWrite(one);
   }
   return floors;
-}
 
-class RealTimeSweep {
-  readonly #requests: MergedRequests;
-  readonly #findings: ViolationCollector;
-  /**
-   * Among the completed operations, the one with the highest log position, and the one with the highest order number.
-   */
-  #highestPositionOperation: Operation | undefined;
-  #highestNumberOperation: Operation | undefined;
-  /** For each item, the completed operation that reported its latest change. */
-  readonly #lastSeenChangeByItem = new Map<string, Operation>();
-  /** For each order number, the first completed operation that reported its cancellation. */
-  readonly #seenCancellationByNumber = new Map<number | undefined, Operation>();
-  /**
-   * A cursor over all operations that changed an item, sorted by log position. As `highestSeenPosition` advances, they
-   * are moved to `#lastChangeByItem`.
-   */
-  readonly #remainingChanges: Cursor<Operation>;
-  /** For each hold, the confirmation or release that took effect. */
-  readonly #endingOperationByHold = new Map<string | undefined, Operation>();
-  /** For each hold, the highest log position at which it is known not to have expired yet. */
-  readonly #lastUnexpiredPositionByHold = new Map<string | undefined, number>();
-  /**
-   * For each item with an expired hold: the operation whose answer showed the expiry (`told`), and a log position at
-   * which the hold had not yet expired (`after`).
-   */
-  readonly #seenExpiryByItem = new Map<string, { readonly after: number; readonly told: Operation }>();
-  /**
-   * For each item, the operation that made its latest change at or before `highestSeenPosition`. That operation may not
-   * have completed yet.
-   */
-  readonly #lastChangeByItem = new Map<string, Operation>();
-
-  constructor(operations: readonly Operation[], requests: MergedRequests, findings: ViolationCollector) {
-    this.#requests = requests;
-    this.#findings = findings;
-    const changes = operations.filter(reportsItemChange).sort((a, b) => positionOf(a) - positionOf(b));
-    this.#remainingChanges = new Cursor(changes);
-    for (const { operation, outcome } of requests.writes) {
-      const { op, hold } = operation;
-      if (outcome === "done" && (op === "confirm-hold" || op === "release-hold"))
-        this.#endingOperationByHold.set(hold, operation);
-    }
-  }
-
-  /** The highest position that a completed operation reported. */
-  get highestSeenPosition(): number {
-    return positionOf(this.#highestPositionOperation);
-  }
-
-  recordCompleted(operation: Operation): void {
-    this.#recordSeenExpiry(operation);
+  function recordCompleted(operation: Operation): void {
+    recordSeenExpiry(operation);
     const { op, status, number = -1, cancelled, reason } = operation;
     const tellsOfCancellation =
       status === 200 ? cancelled === true || op === "cancel" : reason === alreadyCancelledReason;
-    if (tellsOfCancellation && !this.#seenCancellationByNumber.has(number))
-      this.#seenCancellationByNumber.set(number, operation);
-    if (status === 200 && number > (this.#highestNumberOperation?.number ?? -1))
-      this.#highestNumberOperation = operation;
+    if (tellsOfCancellation && !seenCancellationByNumber.has(number))
+      seenCancellationByNumber.set(number, operation);
+    if (status === 200 && number > (highestNumberOperation?.number ?? -1)) highestNumberOperation = operation;
     if (reportsItemChange(operation)) {
       for (const { item } of splitIntoItemShares(operation)) {
-        if (positionOf(operation) > positionOf(this.#lastSeenChangeByItem.get(item)))
-          this.#lastSeenChangeByItem.set(item, operation);
+        if (positionOf(operation) > positionOf(lastSeenChangeByItem.get(item)))
+          lastSeenChangeByItem.set(item, operation);
       }
     }
-    if (positionOf(operation) <= this.highestSeenPosition) return;
-    this.#highestPositionOperation = operation;
-    for (const change of this.#remainingChanges.takeWhile(
-      (one) => positionOf(one) <= this.highestSeenPosition,
-    )) {
-      for (const { item } of splitIntoItemShares(change)) this.#lastChangeByItem.set(item, change);
+    if (positionOf(operation) <= highestSeenPosition) return;
+    highestPositionOperation = operation;
+    highestSeenPosition = positionOf(operation);
+    for (const change of remainingChanges.takeWhile((one) => positionOf(one) <= highestSeenPosition)) {
+      for (const { item } of splitIntoItemShares(change)) lastChangeByItem.set(item, change);
     }
   }
 
@@ -138,26 +121,26 @@ class RealTimeSweep {
    * Records the highest log position seen so far, as a lower bound for the position of a hold's expiry. Called when the
    * pass over the history reaches the earliest time at which the hold may expire.
    */
-  recordEarliestExpiry({ operation, end }: MergedWrite): void {
-    if (Number.isFinite(end)) this.#lastUnexpiredPositionByHold.set(operation.hold, this.highestSeenPosition);
+  function recordEarliestExpiry({ operation, end }: MergedWrite): void {
+    if (Number.isFinite(end)) lastUnexpiredPositionByHold.set(operation.hold, highestSeenPosition);
   }
 
-  #recordSeenExpiry(operation: Operation): void {
+  function recordSeenExpiry(operation: Operation): void {
     const { hold, state } = operation;
-    const after = this.#lastUnexpiredPositionByHold.get(hold);
+    const after = lastUnexpiredPositionByHold.get(hold);
     if (state === "active" && after !== undefined)
-      this.#lastUnexpiredPositionByHold.set(hold, Math.max(after, positionOf(operation)));
+      lastUnexpiredPositionByHold.set(hold, Math.max(after, positionOf(operation)));
     if (after === undefined || (state !== "expired" && operation.reason !== "hold-expired")) return;
     for (const { item } of splitIntoItemShares(operation))
-      if (after > (this.#seenExpiryByItem.get(item)?.after ?? -1))
-        this.#seenExpiryByItem.set(item, { after, told: operation });
+      if (after > (seenExpiryByItem.get(item)?.after ?? -1))
+        seenExpiryByItem.set(item, { after, told: operation });
   }
 
-  checkWrite({ operation, outcome }: MergedWrite): void {
+  function checkWrite({ operation, outcome }: MergedWrite): void {
     const { op, number = -1, item = "", reason, position } = operation;
     if (typeof position !== "number") return;
     if (outcome === "refused") {
-      const seen = this.#lastSeenChangeByItem.get(item);
+      const seen = lastSeenChangeByItem.get(item);
       if (
         (op !== "order" && op !== "hold") ||
         reason !== insufficientStockReason ||
@@ -165,17 +148,17 @@ class RealTimeSweep {
       )
         return;
       const message = `a refusal at position ${position} began after position ${seen?.position} was seen`;
-      this.#findings.add("real-time-refusal", message, [seen, operation]);
+      findings.add("real-time-refusal", message, [seen, operation]);
     } else if (outcome === "done") {
       const isOrder = placesOrder(operation);
       const what = isOrder ? `order ${number}` : "a change";
-      const highest = this.#highestNumberOperation?.number ?? -1;
-      if (position <= this.highestSeenPosition) {
-        const message = `${what} is at position ${position}, and began after position ${this.highestSeenPosition} was seen`;
-        this.#findings.add("real-time-order", message, [this.#highestPositionOperation, operation]);
+      const highest = highestNumberOperation?.number ?? -1;
+      if (position <= highestSeenPosition) {
+        const message = `${what} is at position ${position}, and began after position ${highestSeenPosition} was seen`;
+        findings.add("real-time-order", message, [highestPositionOperation, operation]);
       } else if (isOrder && number <= highest) {
         const message = `order ${number} began after order ${highest} was seen`;
-        this.#findings.add("real-time-number", message, [this.#highestNumberOperation, operation]);
+        findings.add("real-time-number", message, [highestNumberOperation, operation]);
       }
     }
   }
@@ -183,77 +166,76 @@ class RealTimeSweep {
   /**
    * Checks that an observation is not stale. `operation` is a read, a query of an order or a hold, or a row of a list.
    */
-  checkObservation(operation: Operation): void {
-    if (operation.op === "query-hold") this.#checkActiveHoldQuery(operation);
-    else if (operation.op !== "query") this.#checkReadIsFresh(operation);
-    else if (operation.status === 404) this.#checkOrderNotFound(operation);
-    else if (operation.status === 200 && operation.cancelled === false)
-      this.#checkUncancelledOrderQuery(operation);
+  function checkObservation(operation: Operation): void {
+    if (operation.op === "query-hold") checkActiveHoldQuery(operation);
+    else if (operation.op !== "query") checkReadIsFresh(operation);
+    else if (operation.status === 404) checkOrderNotFound(operation);
+    else if (operation.status === 200 && operation.cancelled === false) checkUncancelledOrderQuery(operation);
   }
 
   /**
    * Checks that a read of an item is not stale. It must reflect every change of the item up to the highest log position
    * that any client had seen before the read began. Also applies to each row of a list.
    */
-  #checkReadIsFresh(operation: Operation): void {
+  function checkReadIsFresh(operation: Operation): void {
     const { op, item = "", status, position } = operation;
-    const expired = this.#seenExpiryByItem.get(item);
+    const expired = seenExpiryByItem.get(item);
     if (status === 200 && expired !== undefined && positionOf(operation) <= expired.after) {
       const message = `a ${op === "list" ? "list with" : "read of"} ${item} shows position ${position}, although an earlier answer showed that a hold expired after position ${expired.after}`;
-      this.#findings.add(op === "list" ? "older-list" : "real-time-read", message, [expired.told, operation]);
+      findings.add(op === "list" ? "older-list" : "real-time-read", message, [expired.told, operation]);
       return;
     }
-    const change = this.#lastChangeByItem.get(item);
+    const change = lastChangeByItem.get(item);
     if (status !== 200 || typeof position !== "number" || position >= positionOf(change)) return;
-    const seen = this.#lastSeenChangeByItem.get(item);
+    const seen = lastSeenChangeByItem.get(item);
     const isSeen = position < positionOf(seen);
     const where = `${op === "list" ? "a list with" : "a read of"} ${item} shows position ${position}, after`;
     const message = isSeen
       ? `${where} position ${seen?.position} was seen`
-      : `${where} position ${this.highestSeenPosition} was seen, although the item changed at position ${change?.position}`;
+      : `${where} position ${highestSeenPosition} was seen, although the item changed at position ${change?.position}`;
     const rule = isSeen ? (seen?.op === "read" ? "backward-read" : "real-time-read") : "older-state";
-    const culprits = isSeen ? [seen, operation] : [this.#highestPositionOperation, change, operation];
-    this.#findings.add(op === "list" ? "older-list" : rule, message, culprits);
+    const culprits = isSeen ? [seen, operation] : [highestPositionOperation, change, operation];
+    findings.add(op === "list" ? "older-list" : rule, message, culprits);
   }
 
   /**
    * Checks that a query does not show a hold as active after it is known to have ended: an earlier answer has reported
    * a log position at or after its confirmation or release.
    */
-  #checkActiveHoldQuery(query: Operation): void {
-    const end = this.#endingOperationByHold.get(query.hold);
-    if (query.state !== "active" || end === undefined || positionOf(end) > this.highestSeenPosition) return;
-    const message = `hold ${query.hold} is shown as active after position ${this.highestSeenPosition} was seen, although it ended at position ${end.position}`;
-    this.#findings.add("hold-after-end", message, [this.#highestPositionOperation, end, query]);
+  function checkActiveHoldQuery(query: Operation): void {
+    const end = endingOperationByHold.get(query.hold);
+    if (query.state !== "active" || end === undefined || positionOf(end) > highestSeenPosition) return;
+    const message = `hold ${query.hold} is shown as active after position ${highestSeenPosition} was seen, although it ended at position ${end.position}`;
+    findings.add("hold-after-end", message, [highestPositionOperation, end, query]);
   }
 
-  #checkOrderNotFound(query: Operation): void {
+  function checkOrderNotFound(query: Operation): void {
     const { number = -1, start } = query;
-    const order = this.#requests.orders.get(number);
+    const order = requests.orders.get(number);
     const position = order && orderPosition(order.operation);
     if (order !== undefined && order.end < start) {
       const message = `order ${number} was acknowledged and is not found`;
-      this.#findings.add("lost-order", message, [order.operation, query]);
-    } else if (position !== undefined && position <= this.highestSeenPosition) {
-      const message = `order ${number} at position ${position} is not found, after position ${this.highestSeenPosition} was seen`;
-      this.#findings.add("lost-order", message, [this.#highestPositionOperation, order?.operation, query]);
-    } else if (number < (this.#highestNumberOperation?.number ?? -1)) {
-      const message = `order ${number} is not found, after order ${this.#highestNumberOperation?.number} was seen`;
-      this.#findings.add("lost-order", message, [this.#highestNumberOperation, order?.operation, query]);
+      findings.add("lost-order", message, [order.operation, query]);
+    } else if (position !== undefined && position <= highestSeenPosition) {
+      const message = `order ${number} at position ${position} is not found, after position ${highestSeenPosition} was seen`;
+      findings.add("lost-order", message, [highestPositionOperation, order?.operation, query]);
+    } else if (number < (highestNumberOperation?.number ?? -1)) {
+      const message = `order ${number} is not found, after order ${highestNumberOperation?.number} was seen`;
+      findings.add("lost-order", message, [highestNumberOperation, order?.operation, query]);
     }
   }
 
   /** An order must not be shown as active after its cancellation was seen. */
-  #checkUncancelledOrderQuery(query: Operation): void {
+  function checkUncancelledOrderQuery(query: Operation): void {
     const { number = -1 } = query;
-    const seen = this.#seenCancellationByNumber.get(number);
-    const cancellation = this.#requests.cancellations.get(number);
+    const seen = seenCancellationByNumber.get(number);
+    const cancellation = requests.cancellations.get(number);
     if (seen !== undefined) {
       const message = `order ${number} is shown as not cancelled, after an answer had shown it as cancelled`;
-      this.#findings.add("older-status", message, [seen, query]);
-    } else if (cancellation !== undefined && positionOf(cancellation) <= this.highestSeenPosition) {
-      const message = `order ${number} is shown as not cancelled after position ${this.highestSeenPosition} was seen, although it was cancelled at position ${cancellation.position}`;
-      this.#findings.add("older-status", message, [this.#highestPositionOperation, cancellation, query]);
+      findings.add("older-status", message, [seen, query]);
+    } else if (cancellation !== undefined && positionOf(cancellation) <= highestSeenPosition) {
+      const message = `order ${number} is shown as not cancelled after position ${highestSeenPosition} was seen, although it was cancelled at position ${cancellation.position}`;
+      findings.add("older-status", message, [highestPositionOperation, cancellation, query]);
     }
   }
 }

@@ -141,12 +141,26 @@ function configurationCacheKey({ state, open, next }: SearchConfiguration): stri
 
 const isExpiry = ({ act }: SearchTask): boolean => act.kind === "expired";
 
+/** The configuration after linearizing `operation`, which leads to `state`. `until` is given for an optional step. */
+function successor(
+  tasks: readonly SearchTask[],
+  one: SearchConfiguration,
+  step: Pick<LinearizedStep, "operation" | "state"> & { readonly task?: SearchTask },
+  until?: number,
+): SearchConfiguration {
+  const { operation, state, task } = step;
+  const open = one.open.filter((other) => other !== task);
+  const last = { operation, state, previous: one.last };
+  const unaided = until === undefined ? undefined : { state: one.state, until };
+  return linearizeObservations(tasks, { state, open, next: one.next, last, unaided, isTried: false });
+}
+
 /**
  * Returns one successor search state for each operation that may come next and is possible in the current state.
  * Expiries of holds are left to `successorsByExpiry`.
  */
 function successorsByTask({ tasks }: ItemTasks, one: SearchConfiguration): SearchConfiguration[] {
-  const { state, open, unaided, last: previous } = one;
+  const { state, open, unaided } = one;
   return open.flatMap((task) => {
     const { operation, act } = task;
     const after = isExpiry(task) ? undefined : applyItemAction(state, act);
@@ -157,9 +171,7 @@ function successorsByTask({ tasks }: ItemTasks, one: SearchConfiguration): Searc
       applyItemAction(unaided.state, act) !== undefined
     )
       return [];
-    const last = { operation, state: after, previous };
-    const left = open.filter((other) => other !== task);
-    return [linearizeObservations(tasks, { ...one, state: after, open: left, last, unaided: undefined })];
+    return [successor(tasks, one, { operation, state: after, task })];
   });
 }
 
@@ -167,26 +179,14 @@ function successorsByTask({ tasks }: ItemTasks, one: SearchConfiguration): Searc
  * Returns one successor search state for each hold expiry that may come next, if its hold has already been linearized.
  */
 function successorsByExpiry({ tasks }: ItemTasks, one: SearchConfiguration): SearchConfiguration[] {
-  const { state, open, last: previous } = one;
+  const { state, open } = one;
   return open.filter(isExpiry).flatMap((task) => {
     const { operation, act, end: until } = task;
     const isMade = !open.some(
       (other) => other.operation.op === "hold" && other.operation.hold === operation.hold,
     );
     const after = isMade ? applyItemAction(state, act) : undefined;
-    if (after === undefined) return [];
-    const left = open.filter((other) => other !== task);
-    const last = { operation, state: after, previous };
-    return [
-      linearizeObservations(tasks, {
-        ...one,
-        state: after,
-        open: left,
-        last,
-        unaided: { state, until },
-        isTried: false,
-      }),
-    ];
+    return after === undefined ? [] : [successor(tasks, one, { operation, state: after, task }, until)];
   });
 }
 
@@ -198,7 +198,7 @@ function successorsByUnknownOrder(
   { tasks, shapes }: ItemTasks,
   one: SearchConfiguration,
 ): SearchConfiguration[] {
-  const { state, open, last: previous } = one;
+  const { state, open } = one;
   const deadline = Math.min(...open.map(({ end }) => end));
   return shapes.flatMap(({ units, orders }, shape) => {
     const count = state.used[shape] ?? 0;
@@ -207,16 +207,7 @@ function successorsByUnknownOrder(
     if (operation === undefined || operation.start > deadline || quantity < 0) return [];
     const used = state.used.with(shape, count + 1);
     const after = { ...state, quantity, volume: state.volume + Math.abs(units), used };
-    const last = { operation, state: after, previous };
-    return [
-      linearizeObservations(tasks, {
-        ...one,
-        state: after,
-        last,
-        unaided: { state, until: Infinity },
-        isTried: false,
-      }),
-    ];
+    return [successor(tasks, one, { operation, state: after }, Infinity)];
   });
 }
 

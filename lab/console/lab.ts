@@ -7,7 +7,7 @@ import { lessons } from "../lessons/lessons.ts";
 import { injectFault } from "./faults.ts";
 import { runLessonScript } from "./lesson-attacks.ts";
 import { lessonProgress, runProgress } from "./lesson-progress.ts";
-import { type ShopperOptions, Shoppers } from "./shoppers.ts";
+import { createShoppers, type ShopperOptions } from "./shoppers.ts";
 
 /**
  * The most shopping iterations per second that a user can request in the console. The console is not meant for
@@ -24,7 +24,7 @@ export interface ConsoleLab {
 
 /** Creates the console's lab features for the running market whose data directory is `directory`. */
 export function openLab(directory: string, options: ShopperOptions): ConsoleLab {
-  const shoppers = new Shoppers(options);
+  const shoppers = createShoppers(options);
   let isAttacking = false;
   const runLesson = async (number: unknown): Promise<unknown> => {
     const lesson = lessons[Number(number) - 1];
@@ -48,7 +48,7 @@ export function openLab(directory: string, options: ShopperOptions): ConsoleLab 
         const { rate } = (body ?? {}) as { readonly rate?: unknown };
         if (typeof rate !== "number" || !(rate >= 0 && rate <= maxShopperRate))
           throw new Error(`The rate must be a number from 0 to ${maxShopperRate}.`);
-        shoppers.rate = rate;
+        shoppers.setRate(rate);
         return {};
       }
       if (path === "lessons") return await lessonProgress(directory);

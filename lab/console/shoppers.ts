@@ -87,102 +87,73 @@ function slowestOrders(operations: readonly Operation[]): readonly TimedOrder[] 
   return orders.toSorted((a, b) => b.tookMs - a.tookMs).slice(0, maxSlowOrdersShown);
 }
 
-export class Shoppers {
-  readonly #options: ShopperOptions;
-  #rate = 0;
+export function createShoppers(options: ShopperOptions) {
+  const { url, token, publish, isWatched } = options;
+  let rate = 0;
   /** Stops the loop of shopping rounds when aborted. It is `undefined` while the shoppers are not running. */
-  #runController: AbortController | undefined;
+  let runController: AbortController | undefined;
   /**
    * The shopping runs in progress: that of the current round, and earlier ones that are still verifying their orders.
    */
-  readonly #activeShoppingRuns = new Set<RunningShop>();
-  #findings = emptyFindings;
+  const activeShoppingRuns = new Set<RunningShop>();
+  let findings = emptyFindings;
   /** The recorded history of each recent round, as JSON lines. */
-  #histories: (readonly string[])[] = [];
-  #violations: ShopperFindings["violations"] = [];
-  #observedStateHashes: ReplicaHash[] = [];
-  #replicaNames: readonly string[] = [];
+  let histories: (readonly string[])[] = [];
+  let violations: ShopperFindings["violations"] = [];
+  let observedStateHashes: ReplicaHash[] = [];
+  let replicaNames: readonly string[] = [];
   /** The last time at which a fault was active that could explain the shoppers' errors. */
-  #errorsLastExpectedAt = 0;
-  #ordersInFinishedRounds = 0;
-  #seed = 1;
+  let errorsLastExpectedAt = 0;
+  let ordersInFinishedRounds = 0;
+  let nextSeed = 1;
   /** A published system is judged by what its tiers hold (ui/model/tier-verdicts.ts), so its shoppers only shop. */
-  #isPublished = false;
-
-  constructor(options: ShopperOptions) {
-    this.#options = options;
-    setInterval(() => this.#publishShopperState(), publishIntervalMs).unref();
-  }
+  let isPublished = false;
+  setInterval(publishShopperState, publishIntervalMs).unref();
 
   /** Sets the number of shopping iterations per second. A rate of 0 stops the shoppers. */
-  set rate(rate: number) {
-    this.#rate = rate;
+  function setRate(perSecond: number): void {
+    rate = perSecond;
     // Clear any earlier error notice.
-    this.#publishNotice("");
+    publishNotice("");
     if (rate === 0) {
-      this.#runController?.abort();
-      this.#runController = undefined;
-      for (const shop of this.#activeShoppingRuns) shop.stop();
-    } else if (this.#runController === undefined) {
-      this.#findings = emptyFindings;
-      this.#histories = [];
-      this.#violations = [];
-      this.#ordersInFinishedRounds = 0;
-      this.#options.publish({ kind: "promises", at: Date.now(), promises: [] });
-      this.#runController = new AbortController();
-      void this.#run(this.#runController.signal);
+      runController?.abort();
+      runController = undefined;
+      for (const shop of activeShoppingRuns) shop.stop();
+    } else if (runController === undefined) {
+      findings = emptyFindings;
+      histories = [];
+      violations = [];
+      ordersInFinishedRounds = 0;
+      publish({ kind: "promises", at: Date.now(), promises: [] });
+      runController = new AbortController();
+      void run(runController.signal);
     }
-    this.#publishShopperState();
+    publishShopperState();
   }
 
-  /** Updates the shoppers' view of the cluster from a status frame that the console has received. */
-  observe(frame: Frame): void {
-    if (frame.kind === "ended") {
-      this.#errorsLastExpectedAt = frame.at;
-      if (this.#rate > 0) this.rate = 0;
-    }
-    if (frame.kind !== "status") return;
-    const { cluster } = frame;
-    this.#isPublished = cluster.engine === "course";
-    if (areClientErrorsExpected(cluster)) this.#errorsLastExpectedAt = frame.at;
-    const replicas = cluster.processes.filter(
-      ({ role, membership }) => role === "order" && membership !== "none",
-    );
-    this.#replicaNames = replicas.map(({ name }) => name);
-    this.#observedStateHashes = [...this.#observedStateHashes, ...replicas.flatMap(replicaHashesOf)].slice(
-      -maxObservedStateHashes,
-    );
-  }
-
-  #publishShopperState(): void {
-    if (!this.#options.isWatched()) {
-      if (this.#rate > 0) this.rate = 0;
+  function publishShopperState(): void {
+    if (!isWatched()) {
+      if (rate > 0) setRate(0);
       return;
     }
-    const { orders, errors } = this.#findings;
-    const current = Array.from(this.#activeShoppingRuns, (shop) => shop.snapshot().placed);
-    const placed = current.reduce((sum, each) => sum + each, this.#ordersInFinishedRounds);
-    const shoppers: ShopperState = {
-      running: this.#rate > 0,
-      rate: this.#rate,
-      placed,
-      judged: orders,
-      errors,
-    };
-    this.#options.publish({ kind: "shoppers", at: Date.now(), shoppers });
+    const { orders, errors } = findings;
+    const current = Array.from(activeShoppingRuns, (shop) => shop.snapshot().placed);
+    const placed = current.reduce((sum, each) => sum + each, ordersInFinishedRounds);
+    const shoppers: ShopperState = { running: rate > 0, rate, placed, judged: orders, errors };
+    publish({ kind: "shoppers", at: Date.now(), shoppers });
   }
 
-  async #run(stop: AbortSignal): Promise<void> {
+  async function run(stop: AbortSignal): Promise<void> {
     const directory = await mkdtemp(join(tmpdir(), "bazaar-console-"));
     const remove = (): void => rmSync(directory, { recursive: true, force: true });
     // The console process exits when its market stops, even in mid-round, so clean up on exit too.
     process.once("exit", remove);
     const rounds: Promise<void>[] = [];
     while (!stop.aborted) {
-      const seed = this.#seed++;
+      const seed = nextSeed++;
       const begunAt = Date.now();
-      const round = this.#runRound(join(directory, `round-${seed}.jsonl`), seed, begunAt);
-      rounds.push(round.catch((error: unknown) => this.#reportFailedRound(error, begunAt)));
+      const round = runRound(join(directory, `round-${seed}.jsonl`), seed, begunAt);
+      rounds.push(round.catch((error: unknown) => reportFailedRound(error, begunAt)));
       // Start the next round on time, without waiting for this one's verification: a pause in the orders would look
       // like an outage.
       await sleep(roundSeconds * 1_000, undefined, { signal: stop }).catch(() => undefined);
@@ -193,24 +164,22 @@ export class Shoppers {
   }
 
   /** Reports a shopping round that failed, for example because there was no leader. The next round is still started. */
-  #reportFailedRound(error: unknown, begunAt: number): void {
-    if (this.#rate === 0) return;
-    if (this.#errorsLastExpectedAt < begunAt)
-      this.#findings = { ...this.#findings, errors: this.#findings.errors + 1 };
-    this.#publishNotice(
+  function reportFailedRound(error: unknown, begunAt: number): void {
+    if (rate === 0) return;
+    if (errorsLastExpectedAt < begunAt) findings = { ...findings, errors: findings.errors + 1 };
+    publishNotice(
       `A round of simulated shopping failed, and will be retried: ${error instanceof Error ? error.message : error}`,
     );
   }
 
-  #publishNotice(message: string): void {
-    this.#options.publish({ kind: "notice", at: Date.now(), message });
+  function publishNotice(message: string): void {
+    publish({ kind: "notice", at: Date.now(), message });
   }
 
-  async #runRound(record: string, seed: number, begunAt: number): Promise<void> {
-    const { url, token } = this.#options;
-    const { items, hasQueues } = await findItemsSafeToOrder(this.#options);
+  async function runRound(record: string, seed: number, begunAt: number): Promise<void> {
+    const { items, hasQueues } = await findItemsSafeToOrder(options);
     // The shoppers may have been stopped meanwhile.
-    if (this.#rate === 0) return;
+    if (rate === 0) return;
     // Bundles and other items that use another item's stock are left out, because the recording could not be verified.
     const names = items.filter(({ uses }) => uses === undefined).map(({ name }) => name);
     if (hasQueues && names.length === 0)
@@ -219,21 +188,21 @@ export class Shoppers {
       );
     const shop = startShop({
       ...(hasQueues && { items: names }),
-      ...{ url, token, clients: clientCount, record, seconds: roundSeconds, rate: this.#rate, seed },
+      ...{ url, token, clients: clientCount, record, seconds: roundSeconds, rate, seed },
       ...{ quantity: { low: 1, high: 3 }, verify: "all" },
     });
-    this.#activeShoppingRuns.add(shop);
+    activeShoppingRuns.add(shop);
     try {
       const [report, repeated] = await Promise.all([
         shop.done,
-        this.#sendDuplicateOrders(this.#isPublished ? [] : items),
+        sendDuplicateOrders(isPublished ? [] : items),
       ]);
-      this.#activeShoppingRuns.delete(shop);
-      this.#ordersInFinishedRounds += report.ordersPlaced;
-      if (this.#isPublished) this.#publishNotice("");
-      else await this.#checkRoundAndPublish(record, report, repeated, begunAt);
+      activeShoppingRuns.delete(shop);
+      ordersInFinishedRounds += report.ordersPlaced;
+      if (isPublished) publishNotice("");
+      else await checkRoundAndPublish(record, report, repeated, begunAt);
     } finally {
-      this.#activeShoppingRuns.delete(shop);
+      activeShoppingRuns.delete(shop);
     }
     await rm(record);
   }
@@ -242,7 +211,7 @@ export class Shoppers {
    * Sends a few orders twice with the same idempotency key. Returns how many were answered both times, and a message
    * for each that got two different order numbers.
    */
-  async #sendDuplicateOrders(
+  async function sendDuplicateOrders(
     items: readonly Item[],
   ): Promise<{ readonly sent: number; readonly wrong: readonly string[] }> {
     const wrong: string[] = [];
@@ -251,7 +220,7 @@ export class Shoppers {
     if (name === undefined) return { sent, wrong };
     for (let i = 0; i < repeatedOrdersPerRound; i++) {
       const key = randomUUID();
-      const [first, second] = [await this.#orderOne(name, key), await this.#orderOne(name, key)];
+      const [first, second] = [await orderOne(name, key), await orderOne(name, key)];
       if (first === undefined || second === undefined) continue;
       sent++;
       if (first !== second) wrong.push(`The key ${key} got the orders ${first} and ${second}.`);
@@ -260,8 +229,7 @@ export class Shoppers {
   }
 
   /** Orders one unit. Returns the order's number, or `undefined` after an error or a missing reply. */
-  async #orderOne(name: string, key: string): Promise<number | undefined> {
-    const { url, token } = this.#options;
+  async function orderOne(name: string, key: string): Promise<number | undefined> {
     const headers: Record<string, string> = { "content-type": "application/json", "idempotency-key": key };
     if (token !== undefined) headers.authorization = `Bearer ${token}`;
     const body = JSON.stringify({ name, quantity: 1 });
@@ -275,7 +243,7 @@ export class Shoppers {
     }
   }
 
-  async #checkRoundAndPublish(
+  async function checkRoundAndPublish(
     record: string,
     report: ShopReport,
     repeated: { readonly sent: number; readonly wrong: readonly string[] },
@@ -285,16 +253,16 @@ export class Shoppers {
     const operations = lines.map((line) => JSON.parse(line) as Operation);
     const at = Date.now();
     const slowest = slowestOrders(operations);
-    if (slowest.length > 0) this.#options.publish({ kind: "orders", at, orders: slowest });
-    this.#histories = [...this.#histories, lines].slice(-roundsCheckedTogether);
-    const text = `${[header, ...this.#histories.flat()].join("\n")}\n`;
+    if (slowest.length > 0) publish({ kind: "orders", at, orders: slowest });
+    histories = [...histories, lines].slice(-roundsCheckedTogether);
+    const text = `${[header, ...histories.flat()].join("\n")}\n`;
     const result = await verifyHistory(Readable.from([text]), { smallest: true });
-    if (result.kind === "illegal" && this.#violations.length === 0) {
+    if (result.kind === "illegal" && violations.length === 0) {
       const history = formatVerdict(result);
-      this.#violations = result.violations.map(({ rule }) => ({ rule, history }));
+      violations = result.violations.map(({ rule }) => ({ rule, history }));
     }
-    const seen = this.#findings;
-    const isWhole = this.#errorsLastExpectedAt < begunAt;
+    const seen = findings;
+    const isWhole = errorsLastExpectedAt < begunAt;
     const { ordersPlaced, ordersVerified, errors, writeGapMs, mismatches } = report;
     const contradictions: readonly Contradiction[] = [
       ...repeated.wrong.map((message) => ({ promise: "exactly-once", message }) as const),
@@ -303,7 +271,7 @@ export class Shoppers {
         return { promise, message: describeMismatch(mismatch) };
       }),
     ];
-    this.#findings = {
+    findings = {
       operations: seen.operations + operations.length,
       orders: seen.orders + ordersPlaced,
       reads: seen.reads + operations.filter(({ op }) => op === "read").length,
@@ -314,9 +282,33 @@ export class Shoppers {
       gapMs: Math.max(seen.gapMs, isWhole ? writeGapMs : 0),
       mismatches: [...seen.mismatches, ...contradictions].slice(0, 10),
     };
-    const states = compareStates(this.#replicaNames, this.#observedStateHashes);
-    const promises = judgePromises({ ...this.#findings, at, states, violations: this.#violations });
-    this.#options.publish({ kind: "promises", at, promises });
-    this.#publishNotice("");
+    const states = compareStates(replicaNames, observedStateHashes);
+    const promises = judgePromises({ ...findings, at, states, violations });
+    publish({ kind: "promises", at, promises });
+    publishNotice("");
   }
+
+  return {
+    setRate,
+
+    /** Updates the shoppers' view of the cluster from a status frame that the console has received. */
+    observe(frame: Frame): void {
+      if (frame.kind === "ended") {
+        errorsLastExpectedAt = frame.at;
+        if (rate > 0) setRate(0);
+      }
+      if (frame.kind !== "status") return;
+      const { cluster } = frame;
+      isPublished = cluster.engine === "course";
+      if (areClientErrorsExpected(cluster)) errorsLastExpectedAt = frame.at;
+      const replicas = cluster.processes.filter(
+        ({ role, membership }) => role === "order" && membership !== "none",
+      );
+      replicaNames = replicas.map(({ name }) => name);
+      observedStateHashes = [...observedStateHashes, ...replicas.flatMap(replicaHashesOf)].slice(
+        -maxObservedStateHashes,
+      );
+    },
+  };
 }
+export type Shoppers = ReturnType<typeof createShoppers>;

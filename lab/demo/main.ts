@@ -4,7 +4,7 @@ import { Market } from "../harness/market.ts";
 import { DemoClient } from "./demo-client.ts";
 import { demoCacheCapacity, formatList, type Scenario } from "./scene.ts";
 import { publishedSystems } from "./systems.ts";
-import { TracedMarket } from "./traced-market.ts";
+import { watchMarket } from "./traced-market.ts";
 import type { Transcript } from "./transcript.ts";
 
 /**
@@ -25,7 +25,7 @@ export async function runSystemDemo(
     freshStatusWithinMs: 10_000,
   });
   try {
-    const traced = await TracedMarket.watch(market, system, transcript, signal);
+    const traced = await watchMarket(market, system, transcript, signal);
     // A published front-end is ready only after it has pinged the servers, and Pygmy never has a leader.
     const { processes, leader } = traced.isCourse ? await market.status() : await market.untilHealthy();
     const started = `Started ${formatList(processes.map((row) => row.name))}.`;

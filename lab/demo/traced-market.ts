@@ -72,109 +72,55 @@ function shortenReply(body: string, numberField = "number"): string {
   return main.length > maxPrintedBodyLength ? `${main.slice(0, maxPrintedBodyLength)}…` : main;
 }
 
-export class TracedMarket {
+/**
+ * Subscribes to the market's events and request traces, for as long as the market runs. Once `signal` is aborted,
+ * `waitFor` and `send` reject.
+ */
+export async function watchMarket(
+  market: Market,
+  system: PublishedSystem,
+  transcript: Transcript,
+  signal: AbortSignal,
+) {
   /** All events so far, in the order of their arrival. */
-  readonly events: TimelineEvent[] = [];
-  readonly #market: Market;
-  readonly #system: PublishedSystem;
-  readonly #transcript: Transcript;
-  readonly #signal: AbortSignal;
-  readonly #traces = new RequestTraceCollector();
-  #printedEventCount = 0;
-  #isCourse = false;
-
-  private constructor(market: Market, system: PublishedSystem, transcript: Transcript, signal: AbortSignal) {
-    this.#market = market;
-    this.#system = system;
-    this.#transcript = transcript;
-    this.#signal = signal;
-  }
-
-  /**
-   * Subscribes to the market's events and request traces, for as long as the market runs. Once `signal` is aborted,
-   * `waitFor` and `send` reject.
-   */
-  static async watch(
-    market: Market,
-    system: PublishedSystem,
-    transcript: Transcript,
-    signal: AbortSignal,
-  ): Promise<TracedMarket> {
-    const traced = new TracedMarket(market, system, transcript, signal);
-    const receive: Parameters<typeof watchSupervisor>[1] = (reply) => {
-      if (reply.kind !== "event") return;
-      traced.events.push(reply.event);
-      traced.#traces.add(reply.event, performance.now());
-    };
-    // Wait only until the subscription has started. If its connection is lost later, the next wait for a trace times
-    // out, which reports the problem.
-    await new Promise<void>((resolve, reject) => {
-      watchSupervisor(market.data, receive, { level: "requests", onStarted: resolve }).then(resolve, reject);
-    });
-    // Each process handles its messages in sequence, so once all have answered this status request, all have switched
-    // tracing on.
-    traced.#isCourse = (await market.status()).engine === "course";
-    return traced;
-  }
-
-  /** Whether the market runs one of the published protocols instead of Bazaar's. */
-  get isCourse(): boolean {
-    return this.#isCourse;
-  }
+  const events: TimelineEvent[] = [];
+  const traces = new RequestTraceCollector();
+  let printedEventCount = 0;
+  const receive: Parameters<typeof watchSupervisor>[1] = (reply) => {
+    if (reply.kind !== "event") return;
+    events.push(reply.event);
+    traces.add(reply.event, performance.now());
+  };
+  // Wait only until the subscription has started. If its connection is lost later, the next wait for a trace times
+  // out, which reports the problem.
+  await new Promise<void>((resolve, reject) => {
+    watchSupervisor(market.data, receive, { level: "requests", onStarted: resolve }).then(resolve, reject);
+  });
+  // Each process handles its messages in sequence, so once all have answered this status request, all have switched
+  // tracing on.
+  const isCourse = (await market.status()).engine === "course";
 
   /**
    * Polls `find` until it returns a value, and resolves to that value. Rejects after a timeout, with `what` in the
    * message.
    */
-  async waitFor<T>(what: string, find: () => T | undefined): Promise<T> {
+  async function waitFor<T>(what: string, find: () => T | undefined): Promise<T> {
     const found = await poll(pollOptions, async () => {
-      this.#signal.throwIfAborted();
+      signal.throwIfAborted();
       return find();
     });
     if (found !== undefined) return found;
     // What happened meanwhile, such as an election, may explain the timeout.
-    this.printEvents(this.#takeUnprintedEvents());
+    printEvents(takeUnprintedEvents());
     throw new Error(`Expected ${what} within ${pollOptions.withinMs / 1_000} s.`);
-  }
-
-  /**
-   * Asserts an expectation of the demo: prints `statement` with a check mark if `holds` is true, and throws otherwise.
-   */
-  expect(holds: boolean, statement: string): void {
-    this.printEvents(this.#takeUnprintedEvents());
-    if (!holds) throw new Error(`The demo failed, because this expectation was not met: ${statement}`);
-    this.#transcript.pass(statement);
-  }
-
-  async send({ method = "GET", path, body }: DemoRequest): Promise<TracedAnswer> {
-    const answer = await call(this.#market.url + path, { method, body });
-    if (this.#isCourse) await this.#receiveEarlierEvents();
-    const trace = await this.waitFor(
-      `the trace of ${path}`,
-      () => this.#traces.takeFinished(performance.now())[0],
-    );
-    const startedAt = trace.steps[0]?.at ?? 0;
-    const events = this.#takeUnprintedEvents();
-    this.printEvents(events.filter(({ at }) => at <= startedAt));
-    const steps = [...trace.steps, ...events.filter(({ at }) => at > startedAt)].sort((a, b) => a.at - b.at);
-    const numberField = method === "POST" ? this.#system.numberField : undefined;
-    const transcript = this.#transcript;
-    transcript.add(
-      "",
-      transcript.styled("bold", `  → ${method} ${path}${body ? ` ${JSON.stringify(body)}` : ""}`),
-      ...stepLines({ ...trace, steps, events: [] }, transcript.coloured),
-      `  ← ${answer.status} ${shortenReply(answer.body.trim(), numberField)}`,
-      "",
-    );
-    return { ...answer, steps: trace.steps };
   }
 
   /**
    * Waits until all events that the running processes have emitted so far have arrived. Each process has a pipe of its
    * own, so a step of a request can arrive after the request's answer, but not after that process's next status.
    */
-  async #receiveEarlierEvents(): Promise<void> {
-    await this.#market.status();
+  async function receiveEarlierEvents(): Promise<void> {
+    await market.status();
     // The supervisor wrote the events before the status, but to another socket. Two turns of the event loop include a
     // whole poll for input.
     await nextTurn();
@@ -182,15 +128,52 @@ export class TracedMarket {
   }
 
   /** Returns the noteworthy cluster events that have not been printed yet, and marks them as printed. */
-  #takeUnprintedEvents(): readonly TimelineEvent[] {
-    const events = this.events.slice(this.#printedEventCount).filter(isPrintedEvent);
-    this.#printedEventCount = this.events.length;
-    return events.sort((a, b) => a.at - b.at);
+  function takeUnprintedEvents(): readonly TimelineEvent[] {
+    const unprinted = events.slice(printedEventCount).filter(isPrintedEvent);
+    printedEventCount = events.length;
+    return unprinted.sort((a, b) => a.at - b.at);
   }
 
-  printEvents(events: readonly TimelineEvent[]): void {
-    this.#transcript.add(
-      ...events.map((event) => eventLine(event, this.#transcript.coloured, blankTimeColumn)),
-    );
+  function printEvents(printed: readonly TimelineEvent[]): void {
+    transcript.add(...printed.map((event) => eventLine(event, transcript.coloured, blankTimeColumn)));
   }
+
+  return {
+    /** Whether the market runs one of the published protocols instead of Bazaar's. */
+    isCourse,
+    printEvents,
+    waitFor,
+    events,
+
+    /**
+     * Asserts an expectation of the demo: prints `statement` with a check mark if `holds` is true, and throws otherwise.
+     */
+    expect(holds: boolean, statement: string): void {
+      printEvents(takeUnprintedEvents());
+      if (!holds) throw new Error(`The demo failed, because this expectation was not met: ${statement}`);
+      transcript.pass(statement);
+    },
+
+    async send({ method = "GET", path, body }: DemoRequest): Promise<TracedAnswer> {
+      const answer = await call(market.url + path, { method, body });
+      if (isCourse) await receiveEarlierEvents();
+      const trace = await waitFor(`the trace of ${path}`, () => traces.takeFinished(performance.now())[0]);
+      const startedAt = trace.steps[0]?.at ?? 0;
+      const unprinted = takeUnprintedEvents();
+      printEvents(unprinted.filter(({ at }) => at <= startedAt));
+      const steps = [...trace.steps, ...unprinted.filter(({ at }) => at > startedAt)].sort(
+        (a, b) => a.at - b.at,
+      );
+      const numberField = method === "POST" ? system.numberField : undefined;
+      transcript.add(
+        "",
+        transcript.styled("bold", `  → ${method} ${path}${body ? ` ${JSON.stringify(body)}` : ""}`),
+        ...stepLines({ ...trace, steps, events: [] }, transcript.coloured),
+        `  ← ${answer.status} ${shortenReply(answer.body.trim(), numberField)}`,
+        "",
+      );
+      return { ...answer, steps: trace.steps };
+    },
+  };
 }
+export type TracedMarket = Awaited<ReturnType<typeof watchMarket>>;

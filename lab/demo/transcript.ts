@@ -4,63 +4,63 @@
  */
 import { styleText } from "node:util";
 
-export class Transcript {
-  readonly coloured: boolean;
-  readonly #write: (line: string) => void;
-  readonly #shownScenes = new Set<string>();
+export function createTranscript(write: (line: string) => void, coloured: boolean) {
+  const shownScenes = new Set<string>();
   /**
    * Collects the output of a scene that is being summarised in one line. The output is printed only if the scene fails.
    */
-  #bufferedLines: string[] | undefined;
-  #heading = "";
-  #lastLine = "";
-  #metExpectationCount = 0;
+  let bufferedLines: string[] | undefined;
+  let heading = "";
+  let lastLine = "";
+  let metExpectationCount = 0;
 
-  constructor(write: (line: string) => void, coloured: boolean) {
-    this.#write = write;
-    this.coloured = coloured;
-  }
-
-  /** The number of expectations that were met. */
-  get metExpectationCount(): number {
-    return this.#metExpectationCount;
-  }
-
-  styled(style: "bold" | "green" | "red", text: string): string {
-    return this.coloured ? styleText(style, text, { validateStream: false }) : text;
+  function styled(style: "bold" | "green" | "red", text: string): string {
+    return coloured ? styleText(style, text, { validateStream: false }) : text;
   }
 
   /** Prints the lines, or buffers them during a condensed scene. Consecutive empty lines are collapsed into one. */
-  add(...lines: readonly string[]): void {
-    if (this.#bufferedLines !== undefined) this.#bufferedLines.push(...lines);
+  function add(...lines: readonly string[]): void {
+    if (bufferedLines !== undefined) bufferedLines.push(...lines);
     else
       for (const line of lines) {
-        if (line !== "" || this.#lastLine !== "") this.#write(line);
-        this.#lastLine = line;
+        if (line !== "" || lastLine !== "") write(line);
+        lastLine = line;
       }
   }
 
-  beginScene(number: number, title: string, introduction: string): void {
-    this.#bufferedLines = this.#shownScenes.has(title) ? [] : undefined;
-    this.#shownScenes.add(title);
-    this.#heading = `${number}. ${title}`;
-    this.add("", this.styled("bold", `── ${this.#heading} `.padEnd(100, "─")), introduction, "");
-  }
+  return {
+    add,
+    styled,
+    coloured,
 
-  endScene(): void {
-    const wasBrief = this.#bufferedLines !== undefined;
-    this.#bufferedLines = undefined;
-    this.add(wasBrief ? `  ${this.styled("green", "✓")} ${this.#heading}` : "");
-  }
+    /** The number of expectations that were met. */
+    get metExpectationCount(): number {
+      return metExpectationCount;
+    },
 
-  pass(statement: string): void {
-    this.#metExpectationCount++;
-    this.add(this.styled("green", `  ✓ ${statement}`), "");
-  }
+    beginScene(number: number, title: string, introduction: string): void {
+      bufferedLines = shownScenes.has(title) ? [] : undefined;
+      shownScenes.add(title);
+      heading = `${number}. ${title}`;
+      add("", styled("bold", `── ${heading} `.padEnd(100, "─")), introduction, "");
+    },
 
-  fail(message: string): void {
-    const withheld = this.#bufferedLines ?? [];
-    this.#bufferedLines = undefined;
-    this.add(...withheld, this.styled("red", `  ✗ ${message}`), "");
-  }
+    endScene(): void {
+      const wasBrief = bufferedLines !== undefined;
+      bufferedLines = undefined;
+      add(wasBrief ? `  ${styled("green", "✓")} ${heading}` : "");
+    },
+
+    pass(statement: string): void {
+      metExpectationCount++;
+      add(styled("green", `  ✓ ${statement}`), "");
+    },
+
+    fail(message: string): void {
+      const withheld = bufferedLines ?? [];
+      bufferedLines = undefined;
+      add(...withheld, styled("red", `  ✗ ${message}`), "");
+    },
+  };
 }
+export type Transcript = ReturnType<typeof createTranscript>;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Buyer, type BuyerContext } from "./buyer.ts";
+import { type BuyerContext, createBuyer } from "./buyer.ts";
 import type { BuyerRole } from "./roles.ts";
 import { Tally } from "./tally.ts";
 
@@ -25,6 +25,6 @@ test("simulated buyers ask to hold between one unit and `wantsMax`, and retry wi
     wantsMax: 3,
   } as unknown as BuyerContext;
   for (const number of [0, 1, 2])
-    await new Buyer(stage, { number, arrives: 0, taste: 0 } as BuyerRole).visit();
+    await createBuyer(stage, { number, arrives: 0, taste: 0 } as BuyerRole).visit();
   assert.deepEqual([requested, available], [[1, 2, 3, 2], 0]);
 });

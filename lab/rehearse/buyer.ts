@@ -46,68 +46,39 @@ export interface GreedyTricks {
 
 const dayMs = 86_400_000;
 
-export class Buyer {
-  readonly role: BuyerRole;
-  readonly buyerRecord: BuyerRecord;
+export function createBuyer(stage: BuyerContext, role: BuyerRole) {
+  const { api, shop, key, tally, sale, items, opensMs, leadMs, wantsMax, holdSeconds, start } = stage;
+  const { customer, kind, taste, joinsWaitingList } = role;
+  const buyerRecord: BuyerRecord = {
+    customer,
+    kind,
+    outcome: "unfinished",
+    ranks: [],
+    rank: undefined,
+    foundNothing: false,
+  };
   /** Maps each queue ticket that this buyer has received to whether it was issued before the sale opened. */
-  readonly tickets = new Map<string, boolean>();
-  readonly #context: BuyerContext;
-  #token = "";
-  #ticket: string | undefined;
-  #waitingSinceMs = 0;
-  #wasAdmitted = false;
-  #hasTriedHold = false;
+  const tickets = new Map<string, boolean>();
+  let token = "";
+  let ownTicket: string | undefined;
+  let waitingSinceMs = 0;
+  let wasAdmitted = false;
+  let hasTriedHold = false;
+  tally.buyerRecords.push(buyerRecord);
 
-  constructor(stage: BuyerContext, role: BuyerRole) {
-    this.#context = stage;
-    this.role = role;
-    this.buyerRecord = {
-      customer: role.customer,
-      kind: role.kind,
-      outcome: "unfinished",
-      ranks: [],
-      rank: undefined,
-      foundNothing: false,
-    };
-    stage.tally.buyerRecords.push(this.buyerRecord);
-  }
-
-  async visit(tricks?: GreedyTricks): Promise<void> {
-    const { api, shop, key, tally, opensMs, leadMs } = this.#context;
-    const arrivesMs = opensMs + this.role.arrives * leadMs;
-    this.#waitingSinceMs = Math.max(opensMs, arrivesMs);
-    await api.sleep(arrivesMs - Date.now());
-    this.#token = createBuyerToken(key, this.role.customer, Date.now() + dayMs);
-    const early = await tricks?.onArrival();
-    // Use the first ticket, because later tickets have later places in the queue.
-    [this.#ticket] = this.tickets.keys();
-    const result = early ?? (await this.#waitInQueue(tricks));
-    if (typeof result === "string") {
-      // Keep an outcome that is already set: a waiting-list offer may have been handled before the reply to joining the
-      // list arrived.
-      if (this.buyerRecord.outcome === "unfinished") this.buyerRecord.outcome = result;
-    } else {
-      tally.holdCount++;
-      if (tricks !== undefined) this.#context.start(tricks.afterHold);
-      this.buyerRecord.outcome = await shop.checkOut(result, this.role);
-    }
-    tally.finishedBuyerCount++;
-  }
-
-  async #waitInQueue(tricks: GreedyTricks | undefined): Promise<Hold | BuyerOutcome> {
-    const { api, tally, opensMs, leadMs } = this.#context;
-    const leavesMs = opensMs + (this.role.leaves ?? Number.POSITIVE_INFINITY) * leadMs;
+  async function waitInQueue(tricks: GreedyTricks | undefined): Promise<Hold | BuyerOutcome> {
+    const leavesMs = opensMs + (role.leaves ?? Number.POSITIVE_INFINITY) * leadMs;
     for (let dueMs = Date.now(); ; ) {
-      const place = await this.pollQueue(this.#ticket);
+      const place = await pollQueue(ownTicket);
       tally.pollLatencies.record(Math.max(0, Date.now() - dueMs) * 1e6);
-      this.#ticket = place.ticket;
-      this.buyerRecord.rank = place.rank;
+      ownTicket = place.ticket;
+      buyerRecord.rank = place.rank;
       tally.availableUnits = place.available;
       if (place.status === "missed") tally.missedAdmissionCount++;
       const isOver = place.status === "sold-out";
       const result = isOver
-        ? await this.#handleSoldOut()
-        : place.status === "admitted" && (await this.#handleAdmission(place));
+        ? await handleSoldOut()
+        : place.status === "admitted" && (await handleAdmission(place));
       if (result) return result;
       dueMs = Date.now() + 1_000 * place.retryIn;
       tally.longestPollPauseSeconds = Math.max(tally.longestPollPauseSeconds, place.retryIn);
@@ -120,27 +91,28 @@ export class Buyer {
    * Tries to hold units after the buyer was admitted. Resolves to the hold, to a final outcome, or to `undefined` if
    * the buyer should stay in the queue.
    */
-  async #handleAdmission({ ticket, rank = -1, available }: Place): Promise<Hold | BuyerOutcome | undefined> {
-    const { tally, items } = this.#context;
-    const { customer, kind, taste } = this.role;
-    if (!this.#wasAdmitted)
-      tally.waitsUntilAdmitted.record(Math.max(0, Date.now() - this.#waitingSinceMs) * 1e6);
-    this.#wasAdmitted = true;
+  async function handleAdmission({
+    ticket,
+    rank = -1,
+    available,
+  }: Place): Promise<Hold | BuyerOutcome | undefined> {
+    if (!wasAdmitted) tally.waitsUntilAdmitted.record(Math.max(0, Date.now() - waitingSinceMs) * 1e6);
+    wasAdmitted = true;
     tally.admittedRank = Math.max(tally.admittedRank, rank);
     tally.admittedTicket = { customer, ticket };
     if (kind === "leaving") return "left-admitted";
-    if (this.#hasTriedHold && available === 0) return undefined;
-    this.#hasTriedHold = true;
+    if (hasTriedHold && available === 0) return undefined;
+    hasTriedHold = true;
     let isOnlyRefused = true;
     for (let tried = 0; tried < items.length; tried++) {
-      const reply = await this.#holdWantedUnits(ticket, Math.floor(taste * items.length) + tried);
+      const reply = await holdWantedUnits(ticket, Math.floor(taste * items.length) + tried);
       if (reply.error === undefined) return reply.data;
       // The buyer's admission has just expired. Go back to polling the queue, which will report the expiry.
       if (reply.error.reason === "not-admitted") return undefined;
       if (reply.error.reason === "insufficient-stock") isOnlyRefused = false;
     }
     if (isOnlyRefused) return "refused";
-    this.buyerRecord.foundNothing = true;
+    buyerRecord.foundNothing = true;
     return undefined;
   }
 
@@ -148,11 +120,10 @@ export class Buyer {
    * Requests a hold for as many units as this buyer wants. If it is refused but some units are still available, retries
    * with one unit fewer each time.
    */
-  async #holdWantedUnits(ticket: string, choice: number): Promise<Reply<Hold>> {
-    const { tally, wantsMax } = this.#context;
-    for (let quantity = 1 + (this.role.number % wantsMax); ; quantity--) {
+  async function holdWantedUnits(ticket: string, choice: number): Promise<Reply<Hold>> {
+    for (let quantity = 1 + (role.number % wantsMax); ; quantity--) {
       const startMs = performance.now();
-      const reply = await this.requestHold(ticket, choice, quantity);
+      const reply = await requestHold(ticket, choice, quantity);
       tally.holdLatencies.record((performance.now() - startMs) * 1e6);
       if (reply.error === undefined) return reply;
       tally.recordRefusal(reply.error.reason);
@@ -164,17 +135,15 @@ export class Buyer {
    * Called when the queue reports that the sale is sold out: the buyer gives up or joins the waiting list. Resolves to
    * `undefined`, to keep queueing, if units have come back meanwhile.
    */
-  async #handleSoldOut(): Promise<BuyerOutcome | undefined> {
-    const { api, shop, key, tally, items, holdSeconds, start } = this.#context;
-    const { customer, kind, taste, joinsWaitingList } = this.role;
+  async function handleSoldOut(): Promise<BuyerOutcome | undefined> {
     if (kind === "leaving") return "left-waiting";
-    tally.waitsUntilSoldOut.record(Math.max(0, Date.now() - this.#waitingSinceMs) * 1e6);
+    tally.waitsUntilSoldOut.record(Math.max(0, Date.now() - waitingSinceMs) * 1e6);
     if (!joinsWaitingList) return "sold-out";
     const item = items[Math.floor(taste * items.length)] as string;
     const take = (offer: Hold): void =>
       start(async () => {
         tally.offerCount++;
-        this.buyerRecord.outcome = await shop.checkOut(offer, this.role);
+        buyerRecord.outcome = await shop.checkOut(offer, role);
       });
     shop.awaitedOffers.set(customer, { item, take });
     const body = { name: item, customer, expiresIn: holdSeconds };
@@ -188,40 +157,69 @@ export class Buyer {
     return error.reason === "item-available" ? undefined : "sold-out";
   }
 
-  sendQueueRequest(ticket: string | undefined, frontend = this.role.number): Promise<Reply<Place>> {
-    const { api, sale } = this.#context;
+  function sendQueueRequest(ticket: string | undefined, frontend = role.number): Promise<Reply<Place>> {
     return api.call<Place>({
       path: `-/sales/${sale}/queue`,
-      token: this.#token,
+      token: token,
       body: { ticket },
-      browser: this.role.customer,
+      browser: customer,
       isPoll: true,
       frontend,
     });
   }
 
   /** Polls the queue with the buyer's ticket, or requests a new ticket. Records the ticket and its rank. */
-  async pollQueue(own: string | undefined, frontend?: number): Promise<Place> {
-    const reply = await this.sendQueueRequest(own, frontend);
+  async function pollQueue(own: string | undefined, frontend?: number): Promise<Place> {
+    const reply = await sendQueueRequest(own, frontend);
     if (reply.error !== undefined)
       throw refusalFailure("a buyer's request to join or poll the queue", reply.error);
     const { ticket, rank, opensIn } = reply.data;
-    const isEarly = this.tickets.get(ticket) ?? opensIn !== undefined;
-    this.tickets.set(ticket, isEarly);
-    const { ranks } = this.buyerRecord;
+    const isEarly = tickets.get(ticket) ?? opensIn !== undefined;
+    tickets.set(ticket, isEarly);
+    const { ranks } = buyerRecord;
     if (rank !== undefined && !ranks.some((told) => told.rank === rank && told.isEarly === isEarly))
-      ranks.push({ customer: this.role.customer, rank, isEarly });
+      ranks.push({ customer, rank, isEarly });
     return reply.data;
   }
 
   /** Requests a hold. `choice` is the item's index, modulo the number of items. */
-  requestHold(ticket: string | undefined, choice = 0, quantity = 1): Promise<Reply<Hold>> {
-    const { api, key, items, holdSeconds, hasBuyerTokens } = this.#context;
+  function requestHold(ticket: string | undefined, choice = 0, quantity = 1): Promise<Reply<Hold>> {
     const name = items[choice % items.length];
-    const body = { name, quantity, customer: this.role.customer, expiresIn: holdSeconds, ticket };
-    const sender = hasBuyerTokens
-      ? { token: this.#token, browser: this.role.customer, frontend: this.role.number }
+    const body = { name, quantity, customer, expiresIn: holdSeconds, ticket };
+    const sender = stage.hasBuyerTokens
+      ? { token: token, browser: customer, frontend: role.number }
       : { token: key };
     return api.call<Hold>({ path: "holds", body, ...sender });
   }
+
+  return {
+    requestHold,
+    pollQueue,
+    sendQueueRequest,
+    tickets,
+    buyerRecord,
+    role,
+
+    async visit(tricks?: GreedyTricks): Promise<void> {
+      const arrivesMs = opensMs + role.arrives * leadMs;
+      waitingSinceMs = Math.max(opensMs, arrivesMs);
+      await api.sleep(arrivesMs - Date.now());
+      token = createBuyerToken(key, customer, Date.now() + dayMs);
+      const early = await tricks?.onArrival();
+      // Use the first ticket, because later tickets have later places in the queue.
+      [ownTicket] = tickets.keys();
+      const result = early ?? (await waitInQueue(tricks));
+      if (typeof result === "string") {
+        // Keep an outcome that is already set: a waiting-list offer may have been handled before the reply to joining the
+        // list arrived.
+        if (buyerRecord.outcome === "unfinished") buyerRecord.outcome = result;
+      } else {
+        tally.holdCount++;
+        if (tricks !== undefined) start(tricks.afterHold);
+        buyerRecord.outcome = await shop.checkOut(result, role);
+      }
+      tally.finishedBuyerCount++;
+    },
+  };
 }
+export type Buyer = ReturnType<typeof createBuyer>;

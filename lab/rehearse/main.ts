@@ -23,7 +23,7 @@ import { buildRehearsalReport, type RehearsalReport } from "./report.ts";
 import { drawRole } from "./roles.ts";
 import { measureWaitingRoomLogCost } from "./room-cost.ts";
 import { createSale, prepareGoods } from "./set-up-sale.ts";
-import { Shop } from "./shop.ts";
+import { createShop } from "./shop.ts";
 
 /** Lists the orders after the given one, oldest first. */
 async function fetchOrdersAfter(client: BazaarClient, number: number): Promise<Order[]> {
@@ -68,7 +68,7 @@ async function rehearseOnCopy(
   );
   const { commitIndex = 0 } = await market.process(await market.leader());
   const before = await fetchItemsWithComponents(client, goods.names);
-  const shop = new Shop(connect(key), api.sleep, client.position);
+  const shop = createShop(connect(key), api.sleep, client.position);
   const created = await createSale(client, goods, options);
   const units = (await fetchSale(client, created.name)).available;
   say(

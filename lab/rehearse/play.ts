@@ -6,7 +6,7 @@ import type { BazaarClient } from "../../src/client/client.ts";
 import type { Order, Sale } from "../../src/client/types.ts";
 import type { Market } from "../harness/market.ts";
 import { ClientGroup } from "../shopper/client-group.ts";
-import { Buyer, type BuyerContext } from "./buyer.ts";
+import { type BuyerContext, createBuyer } from "./buyer.ts";
 import { type BuyerApi, refusalFailure } from "./buyer-api.ts";
 import { greedyTricks } from "./greedy-tricks.ts";
 import { fetchItemsWithComponents } from "./operator.ts";
@@ -137,7 +137,7 @@ export async function playSale(context: SaleRehearsalContext): Promise<SaleRehea
     ...{ holdSeconds, frontends, hasBuyerTokens, wantsMax, start: (task) => group.start(task()) },
   };
   for (const role of roles) {
-    const buyer = new Buyer(stage, role);
+    const buyer = createBuyer(stage, role);
     group.start(buyer.visit(role.kind === "greedy" ? greedyTricks(buyer, stage) : undefined));
   }
   if (options.killsLeader) group.start(killLeader());

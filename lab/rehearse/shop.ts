@@ -16,74 +16,72 @@ export type PaymentOutcome = "bought" | "refunded" | "unpaid";
  */
 const latePaymentDelayMs = { least: 1_500, most: 4_000 } as const;
 
-export class Shop {
-  readonly payments: Payment[] = [];
+/**
+ * `client` needs an API key with the scopes `checkout` and `read`. The shop reads the change feed from just after
+ * `position`.
+ */
+export function createShop(client: BazaarClient, sleep: Sleep, position: number) {
+  const payments: Payment[] = [];
   /** All entries of the market's change feed since the rehearsal began. */
-  readonly changes: Change[] = [];
+  const changes: Change[] = [];
   /** For each customer on a waiting list: the item, and a callback to call when the market offers them a hold on it. */
-  readonly awaitedOffers = new Map<string, { readonly item: string; readonly take: (offer: Hold) => void }>();
-  readonly #client: BazaarClient;
-  readonly #sleep: Sleep;
-  #feedCursor: number | string;
+  const awaitedOffers = new Map<string, { readonly item: string; readonly take: (offer: Hold) => void }>();
+  let feedCursor: number | string = position;
 
-  /**
-   * `client` needs an API key with the scopes `checkout` and `read`. The shop reads the change feed from just after
-   * `position`.
-   */
-  constructor(client: BazaarClient, sleep: Sleep, position: number) {
-    this.#client = client;
-    this.#sleep = sleep;
-    this.#feedCursor = position;
-  }
-
-  /**
-   * Simulates a buyer's payment for a hold (on time, late, twice or never, according to the buyer's role), and settles
-   * it with the market.
-   */
-  async checkOut(hold: Hold, { pays, slowness }: BuyerRole): Promise<PaymentOutcome> {
-    if (pays === "never") return "unpaid";
-    const leftMs = Date.parse(hold.expiresAt) - Date.now();
-    const lateMs = latePaymentDelayMs.least + slowness * (latePaymentDelayMs.most - latePaymentDelayMs.least);
-    await this.#sleep(pays === "late" ? leftMs + lateMs : (slowness * leftMs) / 3);
-    const payments = Array.from({ length: pays === "twice" ? 2 : 1 }, () => this.#recordPayment(hold));
-    // Payment providers repeat callbacks, so simulate both concurrent and later duplicates.
-    await Promise.all(
-      [...payments, ...(pays === "twice" ? payments : [])].map((each) =>
-        this.#handlePaymentCallback(each, hold),
-      ),
-    );
-    if (pays === "late") for (const payment of payments) await this.#handlePaymentCallback(payment, hold);
-    return payments.some(({ conclusions }) => conclusions.includes("ordered")) ? "bought" : "refunded";
-  }
-
-  #recordPayment({ id, totalMinor }: Hold): Payment {
-    const reference = `rehearsal-payment-${this.payments.length}`;
+  function recordPayment({ id, totalMinor }: Hold): Payment {
+    const reference = `rehearsal-payment-${payments.length}`;
     const payment = { reference, hold: id, amountMinor: totalMinor, conclusions: [] };
-    this.payments.push(payment);
+    payments.push(payment);
     return payment;
   }
 
-  async #handlePaymentCallback(
+  async function handlePaymentCallback(
     { reference, amountMinor, conclusions }: Payment,
     { id, version = 1 }: Hold,
   ): Promise<void> {
-    const { outcome } = await this.#client.settlePayment(id, { reference, totalMinor: amountMinor, version });
+    const { outcome } = await client.settlePayment(id, { reference, totalMinor: amountMinor, version });
     conclusions.push(outcome);
   }
 
-  /** Reads all new entries of the change feed, and hands each waiting-list offer to its buyer. */
-  async readFeed(): Promise<void> {
-    for (;;) {
-      const { changes, next } = await this.#client.changes({ after: this.#feedCursor, limit: 1_000 });
-      this.#feedCursor = next;
-      if (changes.length === 0) return;
-      this.changes.push(...changes);
-      for (const change of changes) {
-        if (change.kind !== "hold-offered") continue;
-        const { customer = "" } = change.hold;
-        this.awaitedOffers.get(customer)?.take(change.hold);
-        this.awaitedOffers.delete(customer);
+  return {
+    awaitedOffers,
+    changes,
+    payments,
+
+    /**
+     * Simulates a buyer's payment for a hold (on time, late, twice or never, according to the buyer's role), and settles
+     * it with the market.
+     */
+    async checkOut(hold: Hold, { pays, slowness }: BuyerRole): Promise<PaymentOutcome> {
+      if (pays === "never") return "unpaid";
+      const leftMs = Date.parse(hold.expiresAt) - Date.now();
+      const lateMs =
+        latePaymentDelayMs.least + slowness * (latePaymentDelayMs.most - latePaymentDelayMs.least);
+      await sleep(pays === "late" ? leftMs + lateMs : (slowness * leftMs) / 3);
+      const own = Array.from({ length: pays === "twice" ? 2 : 1 }, () => recordPayment(hold));
+      // Payment providers repeat callbacks, so simulate both concurrent and later duplicates.
+      await Promise.all(
+        [...own, ...(pays === "twice" ? own : [])].map((each) => handlePaymentCallback(each, hold)),
+      );
+      if (pays === "late") for (const payment of own) await handlePaymentCallback(payment, hold);
+      return own.some(({ conclusions }) => conclusions.includes("ordered")) ? "bought" : "refunded";
+    },
+
+    /** Reads all new entries of the change feed, and hands each waiting-list offer to its buyer. */
+    async readFeed(): Promise<void> {
+      for (;;) {
+        const { changes: page, next } = await client.changes({ after: feedCursor, limit: 1_000 });
+        feedCursor = next;
+        if (page.length === 0) return;
+        changes.push(...page);
+        for (const change of page) {
+          if (change.kind !== "hold-offered") continue;
+          const { customer = "" } = change.hold;
+          awaitedOffers.get(customer)?.take(change.hold);
+          awaitedOffers.delete(customer);
+        }
       }
-    }
-  }
+    },
+  };
 }
+export type Shop = ReturnType<typeof createShop>;

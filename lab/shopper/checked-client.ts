@@ -40,161 +40,15 @@ type OperationFields = Omit<RecordedOperation, "client" | "start" | "end" | "sta
 
 const requestNames = { lookup: "look-ups", search: "searches", order: "orders", query: "order queries" };
 
-export class CheckedClient {
-  readonly #context: ShopRunContext;
-  readonly #clientNumber: number;
+export function createCheckedClient(shop: ShopRunContext, client: number) {
+  const { options, service, items, tally, clock, recorder, watch, newKey, seen } = shop;
   /** The first answer that found the order of `queryGivenOrder`. */
-  #givenOrder: ReportedOrder | undefined;
-
-  constructor(shop: ShopRunContext, client: number) {
-    this.#context = shop;
-    this.#clientNumber = client;
-  }
-
-  /** Read an item. Returns `undefined` if there was no usable answer. */
-  async lookUp(name: string): Promise<ReportedItem | undefined> {
-    const { service, seen } = this.#context;
-    const floor = seen.get(name) ?? 0;
-    const answer = await this.#ask("lookup", `look up ${name}`, { op: "read", item: name }, () =>
-      service.item(name),
-    );
-    if (answer === undefined) return undefined;
-    const { facts, record } = answer;
-    if (answer.kind === "missing") {
-      await record();
-      this.#reportMismatch("wrong-answer", `the listed item ${name} is not found`, name, answer.quoted);
-      return undefined;
-    }
-    const { item } = answer;
-    await record({ value: itemValues(item) });
-    this.checkStock(name, item.quantity);
-    this.#checkNotStale(name, floor, facts.position);
-    this.#recordSeenPosition(name, facts);
-    return item;
-  }
-
-  /**
-   * Searches for items similar to `item`. Checks that `item` is among the results, and that no result shows an older
-   * state than an earlier answer did.
-   */
-  async search(item: ReportedItem): Promise<void> {
-    const { service, seen } = this.#context;
-    const { search } = service;
-    if (search === undefined) return;
-    const floors = new Map(seen);
-    const description = `search for ${item.topic ?? item.name}`;
-    const answer = await this.#ask("search", description, { op: "list" }, () => search(item));
-    if (answer === undefined) return;
-    const { facts, items, complete, record } = answer;
-    await record({ rows: items.map((row) => ({ item: row.name, ...itemValues(row) })) });
-    if (complete && !items.some(({ name }) => name === item.name)) {
-      this.#reportMismatch("wrong-answer", `a search does not find ${item.name}`, item.name, undefined);
-    }
-    for (const { name, topic, quantity } of items) {
-      this.checkStock(name, quantity);
-      this.#checkNotStale(name, floors.get(name) ?? 0, facts.position);
-      if (item.topic !== undefined && topic !== item.topic) {
-        this.#reportMismatch("wrong-answer", `a search for a topic finds ${name}`, item.topic, topic);
-      }
-    }
-  }
-
-  /**
-   * Places an order and checks its confirmation. Returns the order if it was placed and got a number, by which it can
-   * be queried later.
-   */
-  async order(request: OrderRequest): Promise<AcknowledgedOrder | undefined> {
-    const { service, items, tally, newKey, options } = this.#context;
-    const { name, quantity, type: side } = request;
-    const key = newKey();
-    const asked = { op: "order", item: name, side, quantity, ...(service.keyed && { key }) } as const;
-    tally.counts.ordersInFlight++;
-    const answer = await this.#ask("order", `${side} ${quantity} ${name}`, asked, () =>
-      service.order(request, key),
-    );
-    tally.counts.ordersInFlight--;
-    if (answer === undefined) return undefined;
-    const { facts, record } = answer;
-    if (answer.kind === "refused") {
-      const { reason, available } = answer;
-      if (available !== undefined) this.checkStock(name, available);
-      this.#recordRefusal(reason, side);
-      options.onOrder?.({ name, side, quantity, outcome: "refused" });
-      tally.counts.firstRefusal ??= answer.quoted;
-      const value = available === undefined ? {} : { value: { quantity: available } };
-      await record({ reason, ...value });
-      return undefined;
-    }
-    const { order } = answer;
-    const { number, priceMinor } = order;
-    tally.recordPlacedOrder(facts.endNs);
-    options.onOrder?.({ name, side, quantity, outcome: "confirmed", number });
-    if (facts.replayed) tally.counts.ordersReplayed++;
-    const expected = expectedConfirmation(request, items.get(name), order);
-    if (Object.keys(expected).some((fact) => fact in order)) tally.counts.confirmationsCompared++;
-    for (const { fact, expected: wished, got } of findDifferingFields(expected, order)) {
-      this.#reportMismatch("wrong-answer", `order ${number ?? ""}: ${fact}`, wished, got, number);
-    }
-    await record({ number, value: { priceMinor } });
-    this.#recordSeenPosition(name, facts);
-    if (number === undefined) return undefined;
-    if (!tally.recordOrderNumber(number))
-      this.#reportMismatch(
-        "own-order",
-        `order ${number}: an earlier order has this number`,
-        "a new number",
-        number,
-        number,
-      );
-    return { ...expected, ...order, number, ...positionField(facts) };
-  }
-
-  /** Query one of this client's orders and compare it with its confirmation. Returns false if there was no answer. */
-  async verifyOrder(own: AcknowledgedOrder): Promise<boolean> {
-    const { service, tally } = this.#context;
-    const { query } = service;
-    if (query === undefined) return true;
-    const { number } = own;
-    const answer = await this.#ask("query", `query order ${number}`, { op: "query", number }, () =>
-      query(number),
-    );
-    if (answer === undefined) return false;
-    const { facts, record } = answer;
-    tally.counts.ordersVerified++;
-    if (answer.kind === "missing") {
-      this.#reportMismatch("own-order", `order ${number} is lost`, own, answer.quoted, number);
-      await record();
-      return true;
-    }
-    const { order } = answer;
-    const { name, side = own.side, quantity = own.quantity, priceMinor, status } = order;
-    const cancelled = status === undefined ? undefined : status === "cancelled";
-    await record({ item: name, side, quantity, cancelled, value: { priceMinor } });
-    const told = cancelled === true ? withoutStatus(order) : { ...order, ...positionField(facts) };
-    this.#compareOrder(number, own, told);
-    return true;
-  }
-
-  /** Queries an order that anybody may have placed. It need not exist, but once found it must stay as it is. */
-  async queryGivenOrder(number: number): Promise<void> {
-    const { service, tally } = this.#context;
-    const { query } = service;
-    if (query === undefined) return;
-    const answer = await this.#ask("query", `query order ${number}`, undefined, () => query(number));
-    if (answer === undefined) return;
-    tally.givenOrder[answer.kind]++;
-    const first = this.#givenOrder;
-    if (answer.kind === "found") {
-      this.#compareOrder(number, first ?? { number }, answer.order);
-      this.#givenOrder ??= withoutStatus(answer.order);
-    } else if (first !== undefined)
-      this.#reportMismatch("own-order", `order ${number} is lost`, first, answer.quoted, number);
-  }
+  let givenOrder: ReportedOrder | undefined;
 
   /** Checks the law "stock is never negative", which holds for every API and whoever else is ordering. */
-  checkStock(name: string, quantity: number): void {
+  function checkStock(name: string, quantity: number): void {
     if (quantity < 0)
-      this.#reportMismatch(
+      reportMismatch(
         "negative-stock",
         `stock must never be negative, but item ${name} is oversold`,
         "0 or more",
@@ -202,12 +56,12 @@ export class CheckedClient {
       );
   }
 
-  #compareOrder(number: number, known: ReportedOrder, reported: ReportedOrder): void {
+  function compareOrder(number: number, known: ReportedOrder, reported: ReportedOrder): void {
     const differences = findDifferingFields(known, reported);
     for (const { fact, expected, got } of differences)
-      this.#reportMismatch("own-order", `order ${number}: ${fact}`, expected, got, number);
+      reportMismatch("own-order", `order ${number}: ${fact}`, expected, got, number);
     if (differences.length > 0) return;
-    this.#trace(() => {
+    trace(() => {
       const compared = ["number", "name", "side", "quantity"].filter(
         (fact) => fact in known && fact in reported,
       );
@@ -215,33 +69,32 @@ export class CheckedClient {
     });
   }
 
-  #trace(line: () => string): void {
-    this.#context.options.trace?.(replaceControlCharacters(`client ${this.#clientNumber}: ${line()}`));
+  function trace(line: () => string): void {
+    options.trace?.(replaceControlCharacters(`client ${client}: ${line()}`));
   }
 
-  #recordRefusal(reason: string, side: Side): void {
-    this.#context.tally.recordRefusal(reason);
-    if (reason === "side-not-allowed") this.#context.oneSide = side === "buy" ? "sell" : "buy";
+  function recordRefusal(reason: string, side: Side): void {
+    tally.recordRefusal(reason);
+    if (reason === "side-not-allowed") shop.oneSide = side === "buy" ? "sell" : "buy";
   }
 
   /**
    * Runs and times `call`. The answer's `record` appends `asked` to the history, with the given fields. After a
    * `ClientFailure`, this resolves to `undefined`, and records `asked` as unanswered, so that `verify` can count it.
    */
-  async #ask<T extends Reply>(
+  async function ask<T extends Reply>(
     kind: RequestKind,
     description: string,
     asked: OperationFields | undefined,
     call: () => Promise<T>,
   ) {
-    const { watch, tally, clock, recorder } = this.#context;
     const start = clock();
     const add = (told: Pick<RecordedOperation, "end" | "status">) =>
-      asked && recorder?.add({ client: this.#clientNumber, ...asked, start, ...told });
+      asked && recorder?.add({ client, ...asked, start, ...told });
     try {
       const answer = await (watch?.track(requestNames[kind], asked?.item, call) ?? call());
       const { startNs, endNs: end, status, position } = answer.facts;
-      this.#trace(() => formatAnswer(description, answer));
+      trace(() => formatAnswer(description, answer));
       tally.latencies[kind].record(end - startNs);
       return {
         ...answer,
@@ -249,71 +102,196 @@ export class CheckedClient {
       };
     } catch (error) {
       if (!(error instanceof ClientFailure)) throw error;
-      const [why, end] = [this.#describe(error), clock()];
-      this.#trace(() => `${description} failed: ${why} (${formatElapsed({ startNs: start, endNs: end })})`);
+      const [why, end] = [describe(error), clock()];
+      trace(() => `${description} failed: ${why} (${formatElapsed({ startNs: start, endNs: end })})`);
       const isOrder = asked?.op === "order";
-      if (!isOrder || this.#noteFailedOrder(asked, error))
-        tally.recordError(`client ${this.#clientNumber}: ${why}`);
+      if (!isOrder || noteFailedOrder(asked, error)) tally.recordError(`client ${client}: ${why}`);
       if (!isOrder || !error.definite) await add({ end, status: null });
       return undefined;
     }
   }
 
   /** Counts an order's outcome as unknown, unless it certainly had no effect. Returns whether the failure is an error. */
-  #noteFailedOrder(
+  function noteFailedOrder(
     { item: name = "", side = "buy", quantity = 0 }: OperationFields,
     failure: ClientFailure,
   ): boolean {
-    const { tally, service, options } = this.#context;
     options.onOrder?.({ name, side, quantity, outcome: failure.definite ? "refused" : "unknown" });
     if (failure.definite) return true;
     tally.counts.ordersUnknown++;
-    tally.counts.firstUnknown ??= this.#describe(failure);
+    tally.counts.firstUnknown ??= describe(failure);
     // An unknown outcome is not counted as an error if the service has no idempotency keys, because the client then
     // cannot retry the order safely.
     return service.keyed || failure.code !== "outcome-unknown";
   }
 
-  #describe(failure: ClientFailure): string {
+  function describe(failure: ClientFailure): string {
     return failure.code === "closed" ? "shop gave up before the answer came" : failureText(failure);
   }
 
-  #checkNotStale(name: string, floor: number, position: number | undefined): void {
+  function checkNotStale(name: string, floor: number, position: number | undefined): void {
     if (position === undefined || floor === 0) return;
-    this.#context.tally.counts.positionsCompared++;
+    tally.counts.positionsCompared++;
     if (position >= floor) return;
-    this.#reportMismatch(
-      "backward-read",
-      `${name} is shown at an older position than before`,
-      floor,
-      position,
-    );
+    reportMismatch("backward-read", `${name} is shown at an older position than before`, floor, position);
   }
 
-  #recordSeenPosition(name: string, { position }: ReplyFacts): void {
-    const { seen } = this.#context;
+  function recordSeenPosition(name: string, { position }: ReplyFacts): void {
     if (position !== undefined && position > (seen.get(name) ?? 0)) seen.set(name, position);
   }
 
-  #reportMismatch(
+  function reportMismatch(
     what: Mismatch["what"],
     message: string,
     expected: unknown,
     got: unknown,
     orderNumber?: number,
   ): void {
-    this.#trace(() => `WRONG: ${message}; expected ${JSON.stringify(expected)}, got ${JSON.stringify(got)}`);
+    trace(() => `WRONG: ${message}; expected ${JSON.stringify(expected)}, got ${JSON.stringify(got)}`);
     const order = orderNumber === undefined ? {} : { orderNumber };
-    this.#context.tally.recordMismatch({
-      client: this.#clientNumber,
-      what,
-      message,
-      expected,
-      got,
-      ...order,
-    });
+    tally.recordMismatch({ client, what, message, expected, got, ...order });
   }
+
+  return {
+    checkStock,
+
+    /** Read an item. Returns `undefined` if there was no usable answer. */
+    async lookUp(name: string): Promise<ReportedItem | undefined> {
+      const floor = seen.get(name) ?? 0;
+      const answer = await ask("lookup", `look up ${name}`, { op: "read", item: name }, () =>
+        service.item(name),
+      );
+      if (answer === undefined) return undefined;
+      const { facts, record } = answer;
+      if (answer.kind === "missing") {
+        await record();
+        reportMismatch("wrong-answer", `the listed item ${name} is not found`, name, answer.quoted);
+        return undefined;
+      }
+      const { item } = answer;
+      await record({ value: itemValues(item) });
+      checkStock(name, item.quantity);
+      checkNotStale(name, floor, facts.position);
+      recordSeenPosition(name, facts);
+      return item;
+    },
+
+    /**
+     * Searches for items similar to `item`. Checks that `item` is among the results, and that no result shows an older
+     * state than an earlier answer did.
+     */
+    async search(item: ReportedItem): Promise<void> {
+      const { search } = service;
+      if (search === undefined) return;
+      const floors = new Map(seen);
+      const description = `search for ${item.topic ?? item.name}`;
+      const answer = await ask("search", description, { op: "list" }, () => search(item));
+      if (answer === undefined) return;
+      const { facts, items, complete, record } = answer;
+      await record({ rows: items.map((row) => ({ item: row.name, ...itemValues(row) })) });
+      if (complete && !items.some(({ name }) => name === item.name)) {
+        reportMismatch("wrong-answer", `a search does not find ${item.name}`, item.name, undefined);
+      }
+      for (const { name, topic, quantity } of items) {
+        checkStock(name, quantity);
+        checkNotStale(name, floors.get(name) ?? 0, facts.position);
+        if (item.topic !== undefined && topic !== item.topic) {
+          reportMismatch("wrong-answer", `a search for a topic finds ${name}`, item.topic, topic);
+        }
+      }
+    },
+
+    /**
+     * Places an order and checks its confirmation. Returns the order if it was placed and got a number, by which it can
+     * be queried later.
+     */
+    async order(request: OrderRequest): Promise<AcknowledgedOrder | undefined> {
+      const { name, quantity, type: side } = request;
+      const key = newKey();
+      const asked = { op: "order", item: name, side, quantity, ...(service.keyed && { key }) } as const;
+      tally.counts.ordersInFlight++;
+      const answer = await ask("order", `${side} ${quantity} ${name}`, asked, () =>
+        service.order(request, key),
+      );
+      tally.counts.ordersInFlight--;
+      if (answer === undefined) return undefined;
+      const { facts, record } = answer;
+      if (answer.kind === "refused") {
+        const { reason, available } = answer;
+        if (available !== undefined) checkStock(name, available);
+        recordRefusal(reason, side);
+        options.onOrder?.({ name, side, quantity, outcome: "refused" });
+        tally.counts.firstRefusal ??= answer.quoted;
+        const value = available === undefined ? {} : { value: { quantity: available } };
+        await record({ reason, ...value });
+        return undefined;
+      }
+      const { order } = answer;
+      const { number, priceMinor } = order;
+      tally.recordPlacedOrder(facts.endNs);
+      options.onOrder?.({ name, side, quantity, outcome: "confirmed", number });
+      if (facts.replayed) tally.counts.ordersReplayed++;
+      const expected = expectedConfirmation(request, items.get(name), order);
+      if (Object.keys(expected).some((fact) => fact in order)) tally.counts.confirmationsCompared++;
+      for (const { fact, expected: wished, got } of findDifferingFields(expected, order)) {
+        reportMismatch("wrong-answer", `order ${number ?? ""}: ${fact}`, wished, got, number);
+      }
+      await record({ number, value: { priceMinor } });
+      recordSeenPosition(name, facts);
+      if (number === undefined) return undefined;
+      if (!tally.recordOrderNumber(number))
+        reportMismatch(
+          "own-order",
+          `order ${number}: an earlier order has this number`,
+          "a new number",
+          number,
+          number,
+        );
+      return { ...expected, ...order, number, ...positionField(facts) };
+    },
+
+    /** Query one of this client's orders and compare it with its confirmation. Returns false if there was no answer. */
+    async verifyOrder(own: AcknowledgedOrder): Promise<boolean> {
+      const { query } = service;
+      if (query === undefined) return true;
+      const { number } = own;
+      const answer = await ask("query", `query order ${number}`, { op: "query", number }, () =>
+        query(number),
+      );
+      if (answer === undefined) return false;
+      const { facts, record } = answer;
+      tally.counts.ordersVerified++;
+      if (answer.kind === "missing") {
+        reportMismatch("own-order", `order ${number} is lost`, own, answer.quoted, number);
+        await record();
+        return true;
+      }
+      const { order } = answer;
+      const { name, side = own.side, quantity = own.quantity, priceMinor, status } = order;
+      const cancelled = status === undefined ? undefined : status === "cancelled";
+      await record({ item: name, side, quantity, cancelled, value: { priceMinor } });
+      const told = cancelled === true ? withoutStatus(order) : { ...order, ...positionField(facts) };
+      compareOrder(number, own, told);
+      return true;
+    },
+
+    /** Queries an order that anybody may have placed. It need not exist, but once found it must stay as it is. */
+    async queryGivenOrder(number: number): Promise<void> {
+      const { query } = service;
+      if (query === undefined) return;
+      const answer = await ask("query", `query order ${number}`, undefined, () => query(number));
+      if (answer === undefined) return;
+      tally.givenOrder[answer.kind]++;
+      const first = givenOrder;
+      if (answer.kind === "found") {
+        compareOrder(number, first ?? { number }, answer.order);
+        givenOrder ??= withoutStatus(answer.order);
+      } else if (first !== undefined)
+        reportMismatch("own-order", `order ${number} is lost`, first, answer.quoted, number);
+    },
+  };
 }
+export type CheckedClient = ReturnType<typeof createCheckedClient>;
 
 /** Bazaar's typed client does not expose its HTTP messages, so its answers are shown as parsed. */
 function formatAnswer(request: string, { facts, exchange, ...parsed }: Reply): string {

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { monotonicNs } from "../../src/client/clock.ts";
-import { CheckedClient, type ShopRunContext } from "./checked-client.ts";
+import { createCheckedClient, type ShopRunContext } from "./checked-client.ts";
 import { createRandomChoices } from "./choices.ts";
 import { ClientGroup } from "./client-group.ts";
 import { defaultIterations, defaultShopOptions, findShopOptionErrors, type ShopOptions } from "./options.ts";
@@ -14,7 +14,7 @@ import { type ShopSnapshot, takeShopSnapshot } from "./progress.ts";
 import { type HistoryRecorder, openHistoryRecorder } from "./recorder.ts";
 import { buildShopReport, type ShopReport } from "./report.ts";
 import { openService, prepareShopRun, type ShopSetup } from "./setup.ts";
-import { Shopper } from "./shopper.ts";
+import { createShopper } from "./shopper.ts";
 import { SilenceWatch } from "./silence-watch.ts";
 import { ShopTally } from "./tally.ts";
 
@@ -100,13 +100,12 @@ async function runClients(
     seen: new Map(),
     oneSide: service.sides.length === 1 ? service.sides[0] : undefined,
   };
-  const firstClient = new CheckedClient(shop, 0);
+  const firstClient = createCheckedClient(shop, 0);
   for (const { name, quantity } of items) firstClient.checkStock(name, quantity);
   const names = items.map(({ name }) => name);
   const limits = { oneSide: () => shop.oneSide, quantityMax: service.quantityMax };
-  const shoppers = Array.from(
-    { length: options.clients },
-    (_, number) => new Shopper(shop, number, createRandomChoices(options, number, names, limits)),
+  const shoppers = Array.from({ length: options.clients }, (_, number) =>
+    createShopper(shop, number, createRandomChoices(options, number, names, limits)),
   );
   const start = clock();
   tally.markOrderGap(start);

@@ -4,7 +4,7 @@ import type { ShopRunContext } from "./checked-client.ts";
 import type { RandomChoices } from "./choices.ts";
 import { defaultShopOptions } from "./options.ts";
 import type { ReportedOrder, ShopService } from "./port/service.ts";
-import { Shopper } from "./shopper.ts";
+import { createShopper } from "./shopper.ts";
 import { ShopTally } from "./tally.ts";
 
 const replyFacts = {
@@ -59,7 +59,7 @@ const fixedChoices: RandomChoices = {
 
 test("a shopper keeps a bounded number of orders in memory, and verifies each order exactly once", async () => {
   const { shop, queried } = createFakeShop(4);
-  const shopper = new Shopper(shop, 0, fixedChoices, 40);
+  const shopper = createShopper(shop, 0, fixedChoices, 40);
   for (let i = 0; i < 10; i++) await shopper.runIteration();
   assert.deepEqual(queried, []);
   for (let i = 0; i < 90; i++) await shopper.runIteration();

@@ -3,9 +3,9 @@
  * verified them.
  */
 
-import { CheckedClient, type ShopRunContext } from "./checked-client.ts";
+import { createCheckedClient, type ShopRunContext } from "./checked-client.ts";
 import type { RandomChoices } from "./choices.ts";
-import type { ShopMode, ShopOptions } from "./options.ts";
+import type { ShopMode } from "./options.ts";
 import type { AcknowledgedOrder } from "./verify.ts";
 
 /**
@@ -18,87 +18,79 @@ const immediateVerificationOneIn = 16;
 /** In query mode, how many orders each client places first, so that it has some to query. */
 const ordersBeforeQueries = 10;
 
-export class Shopper {
-  readonly #context: ShopRunContext;
-  readonly #choices: RandomChoices;
-  readonly #client: CheckedClient;
+export function createShopper(
+  shop: ShopRunContext,
+  number: number,
+  choices: RandomChoices,
+  remembered = maxUnverifiedOrders,
+) {
+  const { options, items, tally } = shop;
+  const client = createCheckedClient(shop, number);
+  const capacity = Math.ceil(remembered / options.clients);
   /** A ring buffer, in which a new order replaces the oldest. */
-  readonly #unverifiedOrders: AcknowledgedOrder[] = [];
-  readonly #capacity: number;
-  #keptCount = 0;
-
-  constructor(
-    shop: ShopRunContext,
-    number: number,
-    choices: RandomChoices,
-    remembered = maxUnverifiedOrders,
-  ) {
-    this.#context = shop;
-    this.#choices = choices;
-    this.#client = new CheckedClient(shop, number);
-    this.#capacity = Math.ceil(remembered / shop.options.clients);
-  }
-
-  /** In query mode, places the initial orders. Called once, before the first iteration. */
-  async prepare(): Promise<void> {
-    const { mode, order } = this.#context.options;
-    if (mode !== "query" || order !== undefined) return;
-    for (let i = 0; i < ordersBeforeQueries; i++) await this.#order(this.#choices.item());
-  }
-
-  async runIteration(): Promise<void> {
-    await this.#steps[this.#context.options.mode](this.#choices.item(), this.#context.options);
-    this.#context.tally.counts.rounds++;
-  }
-
-  readonly #steps: Readonly<Record<ShopMode, (name: string, options: ShopOptions) => Promise<unknown>>> = {
-    session: async (name, { p }) => {
-      const item = await this.#client.lookUp(name);
-      if (this.#choices.chance(p) && item !== undefined && item.quantity > 0) await this.#order(name);
+  const unverifiedOrders: AcknowledgedOrder[] = [];
+  let keptCount = 0;
+  const steps: Readonly<Record<ShopMode, (name: string) => Promise<unknown>>> = {
+    session: async (name) => {
+      const item = await client.lookUp(name);
+      if (choices.chance(options.p) && item !== undefined && item.quantity > 0) await placeOrder(name);
     },
-    mixed: (name, { p }) => (this.#choices.chance(p) ? this.#order(name) : this.#browse(name)),
-    search: (name) => this.#search(name),
-    lookup: (name) => this.#client.lookUp(name),
-    order: (name) => this.#order(name),
-    query: (name, { order }) => {
-      const own = this.#unverifiedOrders[this.#choices.below(Math.max(1, this.#unverifiedOrders.length))];
-      if (order !== undefined) return this.#client.queryGivenOrder(order);
-      return own === undefined ? this.#order(name) : this.#client.verifyOrder(own);
+    mixed: (name) => (choices.chance(options.p) ? placeOrder(name) : browse(name)),
+    search: (name) => search(name),
+    lookup: (name) => client.lookUp(name),
+    order: (name) => placeOrder(name),
+    query: (name) => {
+      const own = unverifiedOrders[choices.below(Math.max(1, unverifiedOrders.length))];
+      if (options.order !== undefined) return client.queryGivenOrder(options.order);
+      return own === undefined ? placeOrder(name) : client.verifyOrder(own);
     },
   };
 
-  /**
-   * Queries and verifies all of this client's remaining orders, at the end of the run. Stops at the first query that
-   * gets no answer.
-   */
-  async verifyAll(): Promise<void> {
-    const oldest = this.#unverifiedOrders.splice(this.#keptCount % this.#capacity);
-    for (const own of [...oldest, ...this.#unverifiedOrders])
-      if (!(await this.#client.verifyOrder(own))) break;
-  }
-
   /** Reads an item: by a look-up or, half of the time if the item has a topic, by a search. */
-  async #browse(name: string): Promise<void> {
-    const hasTopic = this.#context.items.get(name)?.topic !== undefined;
-    if (hasTopic && this.#choices.chance(0.5)) await this.#search(name);
-    else await this.#client.lookUp(name);
+  async function browse(name: string): Promise<void> {
+    const hasTopic = items.get(name)?.topic !== undefined;
+    if (hasTopic && choices.chance(0.5)) await search(name);
+    else await client.lookUp(name);
   }
 
-  async #search(name: string): Promise<void> {
-    const item = this.#context.items.get(name);
-    if (item !== undefined) await this.#client.search(item);
+  async function search(name: string): Promise<void> {
+    const item = items.get(name);
+    if (item !== undefined) await client.search(item);
   }
 
-  async #order(name: string): Promise<void> {
-    const { mode, verify } = this.#context.options;
-    const request = { name, quantity: this.#choices.quantity(), type: this.#choices.side() };
-    const sampled = this.#choices.chance(1 / immediateVerificationOneIn);
-    const own = await this.#client.order(request);
+  async function placeOrder(name: string): Promise<void> {
+    const { mode, verify } = options;
+    const request = { name, quantity: choices.quantity(), type: choices.side() };
+    const sampled = choices.chance(1 / immediateVerificationOneIn);
+    const own = await client.order(request);
     if (own === undefined) return;
     // In order mode, the total time is that of the orders alone, provided that they are all verified afterwards.
-    if (sampled && (mode !== "order" || verify === "sample")) await this.#client.verifyOrder(own);
+    if (sampled && (mode !== "order" || verify === "sample")) await client.verifyOrder(own);
     if (verify === "sample" && mode !== "query") return;
-    const [forgotten] = this.#unverifiedOrders.splice(this.#keptCount++ % this.#capacity, 1, own);
-    if (forgotten !== undefined) await this.#client.verifyOrder(forgotten);
+    const [forgotten] = unverifiedOrders.splice(keptCount++ % capacity, 1, own);
+    if (forgotten !== undefined) await client.verifyOrder(forgotten);
   }
+
+  return {
+    /** In query mode, places the initial orders. Called once, before the first iteration. */
+    async prepare(): Promise<void> {
+      const { mode, order } = options;
+      if (mode !== "query" || order !== undefined) return;
+      for (let i = 0; i < ordersBeforeQueries; i++) await placeOrder(choices.item());
+    },
+
+    async runIteration(): Promise<void> {
+      await steps[options.mode](choices.item());
+      tally.counts.rounds++;
+    },
+
+    /**
+     * Queries and verifies all of this client's remaining orders, at the end of the run. Stops at the first query that
+     * gets no answer.
+     */
+    async verifyAll(): Promise<void> {
+      const oldest = unverifiedOrders.splice(keptCount % capacity);
+      for (const own of [...oldest, ...unverifiedOrders]) if (!(await client.verifyOrder(own))) break;
+    },
+  };
 }

@@ -35,77 +35,26 @@ const notFoundAnswer = errorAnswer(
   "A published protocol does not support this request. GET / lists its routes.",
 );
 
-export class CourseApi {
-  readonly #dependencies: ApiDependencies;
-
-  constructor(dependencies: ApiDependencies) {
-    this.#dependencies = dependencies;
-  }
-
-  /** `body` is parsed JSON, or `undefined` if there was none or it is not JSON. */
-  async answer(method: string, url: string, body: unknown, trace: Trace): Promise<Answer> {
-    const path = parsePathSegments(url);
-    if (path === undefined) return badRequestAnswer("The path cannot be decoded.");
-    try {
-      const query = new URLSearchParams(/\?.*/.exec(url)?.[0]);
-      const answer =
-        path.length > 2
-          ? notFoundAnswer
-          : await (method === "GET"
-              ? this.#read(path, query, trace)
-              : this.#write(method, path, body, trace));
-      const advice =
-        answer === notFoundAnswer && !this.#dependencies.hasDialect ? dialectAdvice(method, url) : undefined;
-      return advice === undefined ? answer : errorAnswer(404, "not-found", advice);
-    } catch (error) {
-      if (!(error instanceof NoAnswer)) throw error;
-      const reply = error instanceof FailedAnswer ? error.reply : undefined;
-      if (reply?.kind !== "error") return unknownOutcomeAnswer(error.message);
-      return errorAnswer(reply.status, reply.status < 500 ? "refused" : "internal", reply.message);
-    }
-  }
-
-  /** Returns the route of a URL for the logs, such as `/stocks/:name`. It contains none of the client's text. */
-  routeOf(url: string): string {
-    const [first, second] = parsePathSegments(url) ?? [];
-    if (first === this.#dependencies.market.resource)
-      return `/${first}${second === undefined ? "" : "/:name"}`;
-    if (first === "orders") return `/orders${second === undefined ? "" : "/:number"}`;
-    return ["leader", "cluster", "livez", "readyz"].includes(first ?? "") ? `/${first}` : "(no route)";
-  }
-
-  /** The routes, as `GET /` lists them. */
-  get lines(): readonly string[] {
-    const items = `/api/${this.#dependencies.market.resource}`;
-    return [
-      `GET ${items}`,
-      `GET ${items}/{name}`,
-      `PATCH ${items}/{name}`,
-      "POST /api/orders",
-      "GET /api/orders/{number}",
-    ];
-  }
-
-  async #write(
+export function createCourseApi({ frontEnd, market, items, hasDialect, orders, cluster }: ApiDependencies) {
+  async function write(
     method: string,
     [first, second]: readonly string[],
     body: unknown,
     trace: Trace,
   ): Promise<Answer> {
-    const { frontEnd, market } = this.#dependencies;
     if (method === "POST" && first === "orders" && second === undefined) {
       const wish = readOrderRequest(body);
       if ("status" in wish) return wish;
       // The routes of a shop that only sells have no field for the side, so a student's tier would take this for a purchase.
       if (!market.sides.includes(wish.side))
         return refusalAnswer({ kind: "refused", reason: "side-not-allowed" }, wish.side, wish);
-      return await this.#withItem(wish.name, (name) => frontEnd.order({ ...wish, name }, trace));
+      return await withItem(wish.name, (name) => frontEnd.order({ ...wish, name }, trace));
     }
     if (method === "PATCH" && first === market.resource && second !== undefined) {
       const update = readItemUpdate(body);
       return "status" in update
         ? update
-        : await this.#withItem(second, (name) => frontEnd.update(name, update, trace));
+        : await withItem(second, (name) => frontEnd.update(name, update, trace));
     }
     return errorAnswer(
       405,
@@ -114,10 +63,13 @@ export class CourseApi {
     );
   }
 
-  async #read([first, second]: readonly string[], query: URLSearchParams, trace: Trace): Promise<Answer> {
-    const { frontEnd, market, items, orders } = this.#dependencies;
+  async function read(
+    [first, second]: readonly string[],
+    query: URLSearchParams,
+    trace: Trace,
+  ): Promise<Answer> {
     if (first === market.resource) {
-      if (second !== undefined) return await this.#withItem(second, (name) => frontEnd.item(name, trace));
+      if (second !== undefined) return await withItem(second, (name) => frontEnd.item(name, trace));
       const topic = query.get("topic") ?? undefined;
       // A topic that no item has is a client's own text, which must reach neither the cache nor its log.
       if (topic !== undefined && !items.topics.has(topic)) return { status: 200, body: { data: [] } };
@@ -130,7 +82,7 @@ export class CourseApi {
             "An order's number must be an integer of at least 0, such as the one in the reply to an order.",
           );
     if (first === "cluster")
-      return await this.#dependencies.cluster().then(
+      return await cluster().then(
         (data) => ({ status: 200, body: { data } }),
         () =>
           errorAnswer(
@@ -148,11 +100,54 @@ export class CourseApi {
   }
 
   /** Calls `ask` with the item's exact name, unless no catalog could have such a name. */
-  async #withItem(nameOrId: string, ask: (name: string) => Promise<Answer>): Promise<Answer> {
-    const name = this.#dependencies.items.exactName(nameOrId);
+  async function withItem(nameOrId: string, ask: (name: string) => Promise<Answer>): Promise<Answer> {
+    const name = items.exactName(nameOrId);
     return textProblem(name) === undefined ? await ask(name) : unknownItemAnswer(name);
   }
+
+  return {
+    /** `body` is parsed JSON, or `undefined` if there was none or it is not JSON. */
+    async answer(method: string, url: string, body: unknown, trace: Trace): Promise<Answer> {
+      const path = parsePathSegments(url);
+      if (path === undefined) return badRequestAnswer("The path cannot be decoded.");
+      try {
+        const query = new URLSearchParams(/\?.*/.exec(url)?.[0]);
+        const answer =
+          path.length > 2
+            ? notFoundAnswer
+            : await (method === "GET" ? read(path, query, trace) : write(method, path, body, trace));
+        const advice = answer === notFoundAnswer && !hasDialect ? dialectAdvice(method, url) : undefined;
+        return advice === undefined ? answer : errorAnswer(404, "not-found", advice);
+      } catch (error) {
+        if (!(error instanceof NoAnswer)) throw error;
+        const reply = error instanceof FailedAnswer ? error.reply : undefined;
+        if (reply?.kind !== "error") return unknownOutcomeAnswer(error.message);
+        return errorAnswer(reply.status, reply.status < 500 ? "refused" : "internal", reply.message);
+      }
+    },
+
+    /** Returns the route of a URL for the logs, such as `/stocks/:name`. It contains none of the client's text. */
+    routeOf(url: string): string {
+      const [first, second] = parsePathSegments(url) ?? [];
+      if (first === market.resource) return `/${first}${second === undefined ? "" : "/:name"}`;
+      if (first === "orders") return `/orders${second === undefined ? "" : "/:number"}`;
+      return ["leader", "cluster", "livez", "readyz"].includes(first ?? "") ? `/${first}` : "(no route)";
+    },
+
+    /** The routes, as `GET /` lists them. */
+    get lines(): readonly string[] {
+      const path = `/api/${market.resource}`;
+      return [
+        `GET ${path}`,
+        `GET ${path}/{name}`,
+        `PATCH ${path}/{name}`,
+        "POST /api/orders",
+        "GET /api/orders/{number}",
+      ];
+    },
+  };
 }
+export type CourseApi = ReturnType<typeof createCourseApi>;
 
 /**
  * Splits a URL's path into decoded segments, without the query and without a leading `/api`. Returns `undefined` if the

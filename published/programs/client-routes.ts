@@ -6,9 +6,9 @@ import { dialects } from "../../src/api/dialects/all.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import type { CourseFrontendConfig } from "../../src/protocol/course.ts";
 import { traceId } from "../../src/protocol/request-events.ts";
-import { CourseApi } from "../adapter/api.ts";
+import { createCourseApi } from "../adapter/api.ts";
 import { dialectLines, dialectRoute } from "../adapter/dialect-route.ts";
-import { FrontEndAdapter } from "../adapter/front-end-adapter.ts";
+import { adaptFrontEnd } from "../adapter/front-end-adapter.ts";
 import { apiRoute, type RoutedReply } from "../adapter/traced-route.ts";
 import { type Handler, orFailure } from "../protocol/messages.ts";
 import { Trace } from "../protocol/trace.ts";
@@ -55,8 +55,8 @@ export function clientRoutes(
   cluster: () => Promise<unknown>,
 ): ClientRoutes {
   const { items, wire } = codecs;
-  const adapter = new FrontEndAdapter(frontEnd, { ...market, items });
-  const api = new CourseApi({
+  const adapter = adaptFrontEnd(frontEnd, { ...market, items });
+  const api = createCourseApi({
     frontEnd: adapter,
     market,
     items,

@@ -8,8 +8,12 @@ import { OperatingFailure } from "../../src/lib/failure.ts";
 import type { ServiceAddress } from "../../src/lib/net/address.ts";
 import { residentBytes } from "../../src/lib/resident-bytes.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
-import type { CourseConfig, CourseFrontendConfig, CourseServerConfig } from "../../src/protocol/course.ts";
-import { defaultCourseCacheEntries } from "../../src/protocol/course.ts";
+import {
+  type CourseConfig,
+  type CourseFrontendConfig,
+  type CourseServerConfig,
+  defaultCourseCacheEntries,
+} from "../../src/protocol/course.ts";
 import { type Design, designs, exactDesigns } from "../../src/protocol/designs.ts";
 import type { ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
 import { servedWire } from "../adapter/routes.ts";
@@ -24,9 +28,9 @@ import { type Codecs, createCodecs } from "../wires/all.ts";
 import { AnswerRecord } from "./answer-record.ts";
 import { clientRoutes } from "./client-routes.ts";
 import { openDiskFiles } from "./disk-files.ts";
-import { TierLinks } from "./tier-links.ts";
-import { type ClientRoutes, TierServer } from "./tier-server.ts";
-import { TierTimes } from "./tier-times.ts";
+import { createTierLinks, type TierLinks } from "./tier-links.ts";
+import { type ClientRoutes, serveTier } from "./tier-server.ts";
+import { createTierTimes } from "./tier-times.ts";
 import { withTimeFiles } from "./time-files.ts";
 import type { TransportOptions } from "./transport.ts";
 
@@ -68,9 +72,9 @@ class ProcessContext {
     this.emit = (event) => host.emit(event);
     this.codecs = createCodecs(protocol, this.market, self, orders, servedWire(protocol, isExact));
     const [{ codecs, emit }, { pyro, printRequest }] = [this, host];
-    const [names, times] = [all.map((one) => one.name), new TierTimes(role)];
+    const [names, times] = [all.map((one) => one.name), createTierTimes(role)];
     this.transport = { role, self, names, codecs, isExact, pyro, times, emit, printRequest };
-    this.outgoing = new TierLinks(this.transport);
+    this.outgoing = createTierLinks(this.transport);
     this.#name = name;
     this.#host = host;
     this.#timesDirectory = isExact && this.design.writesTimes ? config.timesDirectory : undefined;
@@ -117,7 +121,7 @@ class ProcessContext {
   }
 
   async listen(handle: Handler, clients?: ClientRoutes): Promise<void> {
-    this.#stopServing = await new TierServer(this.transport, handle, clients).listen();
+    this.#stopServing = await serveTier(this.transport, handle, clients);
   }
 
   close(): void {

@@ -38,51 +38,26 @@ interface Outgoing {
   send(headers: Headers, late: Promise<void>): Promise<Received>;
 }
 
-export class TierLinks {
-  readonly #options: TransportOptions;
-  readonly #agent = createAgent();
-  readonly #proxies: PyroProxy[] = [];
-  #isClosed = false;
+export function createTierLinks(options: TransportOptions) {
+  const { self, codecs, isExact, times, emit } = options;
+  const agent = createAgent();
+  const proxies: PyroProxy[] = [];
+  let isClosed = false;
 
-  constructor(options: TransportOptions) {
-    this.#options = options;
-  }
-
-  link(role: Role, to: ServiceAddress): Link {
-    const { codecs, isExact, pyro } = this.#options;
-    const name = codecs.pyro[role]?.name;
-    const proxy = isExact && pyro && name !== undefined ? new pyro.PyroProxy(to, name) : undefined;
-    if (proxy !== undefined) this.#proxies.push(proxy);
-    return {
-      name: to.name,
-      ask: async ({ trace, ...request }, withinMs = answerTimeoutMs) => {
-        const outgoing = (proxy && this.#overPyro(role, proxy, request)) ?? this.#overHttp(role, to, request);
-        const received = await this.#exchange(to, outgoing, trace, withinMs);
-        return this.#accept(received, request, outgoing.line, to.name);
-      },
-    };
-  }
-
-  close(): void {
-    this.#isClosed = true;
-    this.#agent.destroy();
-    for (const proxy of this.#proxies) proxy.close();
-  }
-
-  #overHttp(role: Role, to: ServiceAddress, request: Request): Outgoing {
-    const codecs = this.#options.codecs.http;
-    const { call, http } = codecs[role].writeRequest(request);
+  function overHttp(role: Role, to: ServiceAddress, request: Request): Outgoing {
+    const codec = codecs.http[role];
+    const { call, http } = codec.writeRequest(request);
     const send: Outgoing["send"] = async (own, late) => {
-      const answer = await sendHttp(this.#agent, to, { ...http, headers: { ...http.headers, ...own } }, late);
+      const answer = await sendHttp(agent, to, { ...http, headers: { ...http.headers, ...own } }, late);
       const { status, headers, body } = answer;
-      return { reply: codecs[role].readReply(call, answer), headers, show: () => `${status} ${body}` };
+      return { reply: codec.readReply(call, answer), headers, show: () => `${status} ${body}` };
     };
     return { line: call.route.line, send };
   }
 
   /** Returns `undefined` if the role has no method for the request. */
-  #overPyro(role: Role, proxy: PyroProxy, request: Request): Outgoing | undefined {
-    const codec = this.#options.codecs.pyro[role];
+  function overPyro(role: Role, proxy: PyroProxy, request: Request): Outgoing | undefined {
+    const codec = codecs.pyro[role];
     const written = codec?.writeRequest(request);
     if (codec === undefined || written === undefined) return undefined;
     const { call, pyro } = written;
@@ -97,18 +72,17 @@ export class TierLinks {
     return { line: call.route.line, send };
   }
 
-  async #exchange(
+  async function exchange(
     to: ServiceAddress,
     outgoing: Outgoing,
     trace: string | undefined,
     withinMs: number,
   ): Promise<Received> {
-    const { self, times } = this.#options;
     const headers = { [fromHeader]: self.name, ...(trace !== undefined && { [traceHeader]: trace }) };
     const late = Promise.withResolvers<void>();
     const timer = setTimeout(late.resolve, withinMs);
     try {
-      if (!this.#isClosed && (await passFaults(to.name, "sending", late.promise))) {
+      if (!isClosed && (await passFaults(to.name, "sending", late.promise))) {
         const received = await outgoing.send(headers, late.promise);
         times.add(trace, received.headers);
         if (await passFaults(to.name, "receiving", late.promise)) return received;
@@ -116,7 +90,7 @@ export class TierLinks {
       throw new NoAnswer("the time is over");
     } catch (error) {
       if (!(error instanceof UnreadableAnswer)) throw error;
-      return this.#refuse(
+      return refuse(
         `${self.name} cannot use the answer of ${to.name} to ${outgoing.line}: ${quote(error.message)}.`,
       );
     } finally {
@@ -125,26 +99,50 @@ export class TierLinks {
   }
 
   /** Returns the reply of `peer`. Throws `FailedAnswer` if it is a failure, or if the document does not allow it. */
-  #accept({ reply, show }: Received, request: Request, line: string, peer: string): Reply {
-    const { self, role, emit } = this.#options;
+  function accept({ reply, show }: Received, request: Request, line: string, peer: string): Reply {
+    const { role } = options;
     if (reply.kind === "failed")
       throw new FailedAnswer(`${peer} reports that another server is silent`, reply);
     if (reply.kind !== "error" && reply.kind !== "unreadable") return reply;
     const answered = `${peer} answered ${line} with ${quote(show())}`;
     if (line.includes(" /bazaar/"))
-      return this.#refuse(
+      return refuse(
         `${answered}. Its document does not have that route, but without it, ${self.name} cannot ${role === "frontend" ? "serve this part of Bazaar's API" : "catch up from it"}.`,
       );
     if (reply.kind === "unreadable")
-      return this.#refuse(`${answered}, but ${reply.problem}. See docs/reference/published-routes.md.`);
+      return refuse(`${answered}, but ${reply.problem}. See docs/reference/published-routes.md.`);
     if (reply.status >= 500 || !clientRequests.has(request.kind))
       emit({ kind: "warning", message: answered });
     throw new FailedAnswer(answered, reply);
   }
 
   /** Prints why a reply is refused, and fails the request with the same words. */
-  #refuse(message: string): never {
-    this.#options.emit({ kind: "warning", message });
+  function refuse(message: string): never {
+    emit({ kind: "warning", message });
     throw new FailedAnswer(message, { kind: "error", status: 500, message });
   }
+
+  return {
+    link(role: Role, to: ServiceAddress): Link {
+      const { pyro } = options;
+      const name = codecs.pyro[role]?.name;
+      const proxy = isExact && pyro && name !== undefined ? new pyro.PyroProxy(to, name) : undefined;
+      if (proxy !== undefined) proxies.push(proxy);
+      return {
+        name: to.name,
+        ask: async ({ trace, ...request }, withinMs = answerTimeoutMs) => {
+          const outgoing = (proxy && overPyro(role, proxy, request)) ?? overHttp(role, to, request);
+          const received = await exchange(to, outgoing, trace, withinMs);
+          return accept(received, request, outgoing.line, to.name);
+        },
+      };
+    },
+
+    close(): void {
+      isClosed = true;
+      agent.destroy();
+      for (const proxy of proxies) proxy.close();
+    },
+  };
 }
+export type TierLinks = ReturnType<typeof createTierLinks>;

@@ -37,66 +37,41 @@ function describeResult(result: PyroResult): string {
   return typeof value === "string" ? value : "returned";
 }
 
-export class TierServer {
-  readonly #options: TransportOptions;
-  readonly #handle: Handler;
-  readonly #clients: ClientRoutes | undefined;
+/** Starts to serve, and returns a function that stops. Rejects with the operating system's error if it cannot listen. */
+export async function serveTier(
+  options: TransportOptions,
+  handle: Handler,
+  clients?: ClientRoutes,
+): Promise<() => void> {
+  const { self, role, codecs, names, isExact, times, printRequest } = options;
 
-  constructor(options: TransportOptions, handle: Handler, clients?: ClientRoutes) {
-    this.#options = options;
-    this.#handle = handle;
-    this.#clients = clients;
-  }
-
-  /** Starts to serve, and returns a function that stops. Rejects with the operating system's error if it cannot listen. */
-  async listen(): Promise<() => void> {
-    const { self, role, codecs, pyro } = this.#options;
-    const server = await openHttp(self, (request, left) => {
-      const url = request.url.slice(0, printedUrlMax).replace(/[^!-~]/g, "?");
-      const describe = ({ status }: WireReply): string => `${request.method} ${url} ${status}`;
-      return this.#serve(request.headers, left, () => this.#answerHttp(request), describe);
-    });
-    const closePyro = codecs.pyro[role] && pyro?.sharePort(server, this.#pyroObject(codecs.pyro[role]));
-    return () => {
-      server.close();
-      server.closeAllConnections();
-      closePyro?.();
-    };
-  }
-
-  #pyroObject(codec: PyroCodec): PyroObject {
+  function pyroObject(codec: PyroCodec): PyroObject {
     return {
       name: codec.name,
-      address: this.#options.self,
+      address: self,
       methods: codec.methods.map(({ line }) => line),
       call: (pyro, left) => {
         const answer = async (): Promise<PyroResult> => {
           const call = codec.readRequest(pyro);
           if (!("route" in call)) return call;
-          return await this.#execute(call.request, pyro.headers, (reply) => codec.writeReply(call, reply));
+          return await execute(call.request, pyro.headers, (reply) => codec.writeReply(call, reply));
         };
-        return this.#serve(
-          pyro.headers,
-          left,
-          answer,
-          (result) => `PyRO ${pyro.method} ${describeResult(result)}`,
-        );
+        return serve(pyro.headers, left, answer, (result) => `PyRO ${pyro.method} ${describeResult(result)}`);
       },
     };
   }
 
   /** Applies the injected faults around `answer`, and prints the request. Returns nothing if the caller has left. */
-  async #serve<Sent extends { readonly headers: Headers }>(
+  async function serve<Sent extends { readonly headers: Headers }>(
     received: Headers,
     left: Promise<void>,
     answer: () => Promise<Sent>,
     describe: (reply: Sent) => string,
   ): Promise<Sent | undefined> {
-    const { names, printRequest } = this.#options;
     const from = names.find((name) => name === received[fromHeader]);
     // Faults spare the front-end's clients. At other tiers, a caller without a name is somebody else's tier.
     const passes = async (direction: "sending" | "receiving"): Promise<boolean> =>
-      (from === undefined && this.#clients !== undefined) || (await passFaults(from ?? "", direction, left));
+      (from === undefined && clients !== undefined) || (await passFaults(from ?? "", direction, left));
     if (!(await passes("receiving"))) return undefined;
     const reply = await answer();
     printRequest?.(`${describe(reply)}${from === undefined ? "" : ` from ${from}`}`);
@@ -106,45 +81,56 @@ export class TierServer {
     return from === undefined ? { ...reply, headers } : reply;
   }
 
-  async #answerHttp({ body, ...head }: ReceivedRequest): Promise<WireReply> {
-    const { role, codecs, isExact } = this.#options;
+  async function answerHttp({ body, ...head }: ReceivedRequest): Promise<WireReply> {
     const codec = codecs.http[role];
     if (body === undefined) return toHttpReply(errorAnswer(413, "too-large", "The body is too large."));
     if (head.method === "GET" && head.url === "/")
       return {
         status: 200,
         headers: { "content-type": "text/plain; charset=utf-8" },
-        body: this.#listRoutes(),
+        body: listRoutes(),
       };
     const call = codec.readRequest({ ...head, body });
     if ("route" in call)
-      return await this.#execute(call.request, head.headers, (reply) => codec.writeReply(call, reply));
-    const reply = await this.#clients?.answer({ ...head, body });
+      return await execute(call.request, head.headers, (reply) => codec.writeReply(call, reply));
+    const reply = await clients?.answer({ ...head, body });
     // Bazaar's API does not know the tiers' routes, so it cannot say what is wrong with a request for one.
     return reply === undefined || (!isExact && reply.status === 404 && call.status !== 404)
       ? refuse(call)
       : reply;
   }
 
-  #execute<Sent extends { readonly headers: Headers }>(
+  function execute<Sent extends { readonly headers: Headers }>(
     request: Request,
     headers: Headers,
     write: (reply: Reply) => Sent,
   ): Promise<Sent> {
     const trace = /^[\w#-]{1,40}$/.exec(headers[traceHeader] ?? "")?.[0];
-    return this.#options.times.measure(trace, async () =>
-      write(await orFailure(this.#handle({ ...request, ...(trace !== undefined && { trace }) }))),
+    return times.measure(trace, async () =>
+      write(await orFailure(handle({ ...request, ...(trace !== undefined && { trace }) }))),
     );
   }
 
-  #listRoutes(): string {
-    const { role, self, codecs } = this.#options;
+  function listRoutes(): string {
     const pyro = codecs.pyro[role];
     const sections = [
-      this.#clients && [`${self.name} serves clients:`, ...this.#clients.lines],
+      clients && [`${self.name} serves clients:`, ...clients.lines],
       [`${self.name} serves the other tiers:`, ...codecs.http[role].routes.map(describeRoute)],
       pyro && [`${self.name} serves ${pyro.name} by PyRO:`, ...pyro.methods.map(describeMethod)],
     ];
     return `${sections.flatMap((lines) => lines?.join("\n") ?? []).join("\n\n")}\n`;
   }
+
+  const { pyro } = options;
+  const server = await openHttp(self, (request, left) => {
+    const url = request.url.slice(0, printedUrlMax).replace(/[^!-~]/g, "?");
+    const describe = ({ status }: WireReply): string => `${request.method} ${url} ${status}`;
+    return serve(request.headers, left, () => answerHttp(request), describe);
+  });
+  const closePyro = codecs.pyro[role] && pyro?.sharePort(server, pyroObject(codecs.pyro[role]));
+  return () => {
+    server.close();
+    server.closeAllConnections();
+    closePyro?.();
+  };
 }

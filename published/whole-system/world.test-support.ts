@@ -10,7 +10,7 @@ import { setImmediate } from "node:timers/promises";
 import { assert, present } from "../../src/lib/assert.ts";
 import { type Design, designs } from "../../src/protocol/designs.ts";
 import type { DialectName } from "../../src/protocol/dialects.ts";
-import { FrontEndAdapter } from "../adapter/front-end-adapter.ts";
+import { adaptFrontEnd, type FrontEndAdapter } from "../adapter/front-end-adapter.ts";
 import { servedWire } from "../adapter/routes.ts";
 import {
   type CourseOrder,
@@ -135,7 +135,7 @@ export class CourseWorld {
 
   /** The front-end, with the replies of Bazaar's API. */
   get api(): FrontEndAdapter {
-    return new FrontEndAdapter(this.frontEnd, { items: this.#codecs.items, currency: "USD" });
+    return adaptFrontEnd(this.frontEnd, { items: this.#codecs.items, currency: "USD" });
   }
 
   /** Lose the next matching message. */

@@ -5,10 +5,10 @@ import type { DialectName } from "../../src/protocol/dialects.ts";
 import { MarketItems } from "../protocol/market-items.ts";
 import { type CourseItem, type CourseOrder, itemSchema, orderSchema } from "../protocol/messages.ts";
 import { asterix, stock } from "./asterix.ts";
-import { FileCodec } from "./codec/file-codec.ts";
-import { HttpCodec } from "./codec/http-codec.ts";
+import { createFileCodec, type FileCodec } from "./codec/file-codec.ts";
+import { createHttpCodec, type HttpCodec } from "./codec/http-codec.ts";
 import { type WireContext, wireNotation } from "./codec/placeholders.ts";
-import { PyroCodec } from "./codec/pyro-codec.ts";
+import { createPyroCodec, type PyroCodec } from "./codec/pyro-codec.ts";
 import { byRole, type FileLayout, type Role, type Wire } from "./codec/wire.ts";
 import { flask } from "./flask.ts";
 import { pygmy } from "./pygmy.ts";
@@ -57,11 +57,11 @@ export function createCodecs(
   return {
     wire,
     items,
-    clients: new HttpCodec([...wire.clients, ...wire.frontend], notation, wire.hasCompactJson),
-    http: byRole((role) => new HttpCodec(wire[role], notation, wire.hasCompactJson)),
-    pyro: byRole((role) => wire.pyro?.[role] && new PyroCodec(wire.pyro[role], notation)),
-    redisEntry: new FileCodec(redisEntry, itemSchema, notation, self.id),
-    orderFile: new FileCodec(wire.orderFile, orderSchema, notation, self.id),
-    catalogFile: new FileCodec(wire.catalogFile ?? defaultCatalogFile, itemSchema, notation, self.id),
+    clients: createHttpCodec([...wire.clients, ...wire.frontend], notation, wire.hasCompactJson),
+    http: byRole((role) => createHttpCodec(wire[role], notation, wire.hasCompactJson)),
+    pyro: byRole((role) => wire.pyro?.[role] && createPyroCodec(wire.pyro[role], notation)),
+    redisEntry: createFileCodec(redisEntry, itemSchema, notation, self.id),
+    orderFile: createFileCodec(wire.orderFile, orderSchema, notation, self.id),
+    catalogFile: createFileCodec(wire.catalogFile ?? defaultCatalogFile, itemSchema, notation, self.id),
   };
 }

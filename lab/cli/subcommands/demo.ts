@@ -18,7 +18,7 @@ import { bazaarScenario } from "../../demo/bazaar-scenario.ts";
 import { courseScenario } from "../../demo/course/course-scenario.ts";
 import { runSystemDemo } from "../../demo/main.ts";
 import { formatList } from "../../demo/scene.ts";
-import { Transcript } from "../../demo/transcript.ts";
+import { createTranscript } from "../../demo/transcript.ts";
 
 const unsafeAtStart: readonly string[] = [
   "UNSAFE, for teaching: each system runs on the protocol of its own documents.",
@@ -54,7 +54,7 @@ export async function run(flags: FlagsOf<"demo">): Promise<ExitCode> {
   const dialect = chosenSystem(flags);
   const isCourse = flags.log === "course" || flags.protocol !== undefined;
   const { stdout, env } = process;
-  const transcript = new Transcript((line) => stdout.write(`${line}\n`), useColours(stdout, env));
+  const transcript = createTranscript((line) => stdout.write(`${line}\n`), useColours(stdout, env));
   const stopped = new AbortController();
   onStopSignals({
     stop: () => stopped.abort(new CommandFailure(exitCodes.failure, "The demo was stopped.")),

@@ -37,32 +37,17 @@ interface ReplyBody {
   readonly error?: { readonly reason: string };
 }
 
-export class Callers {
-  readonly calls: RecordedCall[] = [];
-  readonly #simulation: SimulationContext<AccessSituation>;
-
-  constructor(scene: SimulationContext<AccessSituation>) {
-    this.#simulation = scene;
-  }
-
-  /**
-   * Signs a buyer's token. Its expiry time is based on the wall clock of the front-end at `port`, because simulated
-   * clocks jump and stay wrong.
-   */
-  buyerToken({ by, secret }: ApiKey, buyer: string, port: number, lifetimeMs = 3_600_000): Credentials {
-    const expiresMs = Math.ceil((this.#wallMs(port) + lifetimeMs) / tokenReuseMs) * tokenReuseMs;
-    const token = signToken(by.keyId ?? 0, secret, { sub: buyer, exp: expiresMs / 1_000 });
-    return { by: { ...by, buyer }, secret: token, expiresMs };
-  }
+export function createCallers({ clients, cluster, reached }: SimulationContext<AccessSituation>) {
+  const calls: RecordedCall[] = [];
 
   /**
    * Returns a function that sends requests with credentials. `credentials` is called for each attempt, so a retry may
    * use another API key than the first attempt. A 401 or a 429 is passed to the client as a 503: all three say that
    * this attempt had no effect, and that a later one may succeed.
    */
-  authenticatedSender(credentials: (port: number) => Credentials): Sender {
+  function authenticatedSender(credentials: (port: number) => Credentials): Sender {
     return async (port, request, timeoutMs) => {
-      const outcome = await this.#send(credentials(port), port, request, timeoutMs);
+      const outcome = await send(credentials(port), port, request, timeoutMs);
       if (outcome.kind !== "reply") return outcome;
       if (outcome.status === 401 || outcome.status === 429) return { ...outcome, status: 503 };
       // If the API key is revoked during a batch, only part of the batch may be executed. Report a 504, so that the
@@ -71,19 +56,8 @@ export class Callers {
     };
   }
 
-  /**
-   * Sends a request once, without retries. Its answer is only recorded in `calls`, for the access checks at the end of
-   * the run.
-   */
-  sendProbe(credentials: Credentials, port: number, request: Request): void {
-    void this.#simulation.clients.request(port, {
-      ...request,
-      sender: this.authenticatedSender(() => credentials),
-    });
-  }
-
-  #wallMs(port: number): number {
-    const { schedule, network } = this.#simulation.cluster;
+  function wallMsAt(port: number): number {
+    const { schedule, network } = cluster;
     return Math.floor(epochMs + schedule.now + network.machineAt(port).wallOffsetMs);
   }
 
@@ -91,23 +65,26 @@ export class Callers {
    * Whether the front-end at `port` may believe that the market needs no API keys. True also while it is starting and
    * reports no access mode.
    */
-  #mayBelieveMarketOpen(port: number): boolean {
-    const { cluster } = this.#simulation;
+  function mayBelieveMarketOpen(port: number): boolean {
     const { access = "open" } = cluster.processAt(cluster.network.machineAt(port))?.running?.status() ?? {};
     return access === "open";
   }
 
-  async #send(credentials: Credentials, port: number, request: Request, timeoutMs: number): Promise<Outcome> {
-    const { clients, cluster, reached } = this.#simulation;
+  async function send(
+    credentials: Credentials,
+    port: number,
+    request: Request,
+    timeoutMs: number,
+  ): Promise<Outcome> {
     const { by, secret, expiresMs } = credentials;
     const headers = {
       ...request.headers,
       ...(secret !== undefined && { authorization: `Bearer ${secret}` }),
     };
     const start = clients.schedule.now;
-    const startWallMs = this.#wallMs(port);
+    const startWallMs = wallMsAt(port);
     const isTokenRead = expiresMs !== undefined && request.url.startsWith(clients.itemPath(""));
-    const wasOpen = isTokenRead && this.#mayBelieveMarketOpen(port);
+    const wasOpen = isTokenRead && mayBelieveMarketOpen(port);
     const outcome = await clients.http.request(port, { ...request, headers }, timeoutMs);
     const hasJumped = cluster.network.machineAt(port).wallShiftedAt >= start;
     const stateAt = (wallMs: number): RecordedCall["token"] => {
@@ -117,7 +94,7 @@ export class Callers {
       return wallMs < expiresMs ? "valid" : "expired";
     };
     const token = stateAt(startWallMs);
-    const isDoubtful = token !== undefined && (hasJumped || token !== stateAt(this.#wallMs(port)));
+    const isDoubtful = token !== undefined && (hasJumped || token !== stateAt(wallMsAt(port)));
     const { method, url } = request;
     const assignedKey = outcome.kind === "reply" ? outcome.headers.get("idempotency-key") : undefined;
     const call: RecordedCall = {
@@ -125,15 +102,42 @@ export class Callers {
       isProxied: "x-forwarded-for" in headers,
       asksForDraft: request.body?.includes(`"${draftItem.name}"`) === true,
       token: isDoubtful ? "doubtful" : token,
-      isOpenRead: wasOpen || (isTokenRead && this.#mayBelieveMarketOpen(port)),
+      isOpenRead: wasOpen || (isTokenRead && mayBelieveMarketOpen(port)),
       idempotencyKey: request.headers?.["idempotency-key"]?.replaceAll('"', "") ?? assignedKey,
       ...summarizeReply(url, outcome),
     };
-    for (const situation of situationsReachedBy(call, this.calls)) reached(situation);
-    this.calls.push(call);
+    for (const situation of situationsReachedBy(call, calls)) reached(situation);
+    calls.push(call);
     return outcome;
   }
+
+  return {
+    authenticatedSender,
+    calls,
+
+    /**
+     * Signs a buyer's token. Its expiry time is based on the wall clock of the front-end at `port`, because simulated
+     * clocks jump and stay wrong.
+     */
+    buyerToken({ by, secret }: ApiKey, buyer: string, port: number, lifetimeMs = 3_600_000): Credentials {
+      const expiresMs = Math.ceil((wallMsAt(port) + lifetimeMs) / tokenReuseMs) * tokenReuseMs;
+      const token = signToken(by.keyId ?? 0, secret, { sub: buyer, exp: expiresMs / 1_000 });
+      return { by: { ...by, buyer }, secret: token, expiresMs };
+    },
+
+    /**
+     * Sends a request once, without retries. Its answer is only recorded in `calls`, for the access checks at the end of
+     * the run.
+     */
+    sendProbe(credentials: Credentials, port: number, request: Request): void {
+      void clients.request(port, {
+        ...request,
+        sender: authenticatedSender(() => credentials),
+      });
+    },
+  };
 }
+export type Callers = ReturnType<typeof createCallers>;
 
 function summarizeReply(url: string, outcome: Outcome): Partial<RecordedCall> {
   if (outcome.kind !== "reply") return {};

@@ -8,7 +8,7 @@ import { seededRandom } from "../../../src/lib/random.ts";
 import { hasRollingUpgrade } from "../../sim/market/rolling-upgrade.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
 import { createBuyers } from "./buyers.ts";
-import { Callers } from "./callers.ts";
+import { createCallers } from "./callers.ts";
 import { findBuyerLimitViolation } from "./invariants.ts";
 import { findWronglyAnsweredCall } from "./model-calls.ts";
 import { findForbiddenAnonymousRead, findUnauthorizedChange, findWrongAuthor } from "./model-feed.ts";
@@ -69,7 +69,7 @@ export const simulation: Simulation<AccessSituation> = {
     const plan = drawAccessPlan(scene.seed);
     if (plan === undefined) return {};
     const { clients } = scene;
-    const callers = new Callers(scene);
+    const callers = createCallers(scene);
     const operator = createOperator(scene, callers, {
       by: { key: plan.hasToken ? "BAZAAR_TOKEN" : "local" },
       secret: operatorSecret,

@@ -55,18 +55,19 @@ function exceedsUnitsPerBuyer(sale: Sale | undefined, lines: readonly Line[]): b
   return units > (sale?.shown.unitsPerBuyer ?? units);
 }
 
-export class AdmissionChecker implements ReplayChecker {
-  readonly #market: LowStockItemsModel;
-  readonly #recording: Recording;
-  readonly #reportSituation: ReportSituation;
-  readonly #tickets: ReturnType<typeof collectTickets>;
+export function admissionChecker(
+  market: LowStockItemsModel,
+  recording: Recording,
+  reached: ReportSituation,
+): ReplayChecker {
+  const tickets = collectTickets(recording);
   /** Each customer's last use of an admission, keyed by sale name and customer. */
-  readonly #lastAdmissionUses = new Map<
+  const lastAdmissionUses = new Map<
     string,
     { readonly hold: string | undefined; readonly validFrom: number }
   >();
   /** The admissions that the shop issued directly for a presale, keyed by ticket. */
-  readonly #presaleAdmissions = new Map<
+  const presaleAdmissions = new Map<
     string | undefined,
     { readonly sale: string; readonly tick: number; isUsed?: true }
   >();
@@ -74,126 +75,37 @@ export class AdmissionChecker implements ReplayChecker {
    * The tickets of admitted buyers whose purchase was refused for a reason other than admission, such as a lack of
    * stock.
    */
-  readonly #refusedTickets = new Set<string | undefined>();
+  const refusedTickets = new Set<string | undefined>();
   /**
    * For each tick, the highest total of free units that the sale's items had during that tick. The next field has the
    * same figure for the scarcest item that is not sold out.
    */
-  readonly #maxFreeUnitsByTick: number[] = [];
-  readonly #maxScarcestUnitsByTick: number[] = [];
-  #lastAdmitTick = -1;
+  const maxFreeUnitsByTick: number[] = [];
+  const maxScarcestUnitsByTick: number[] = [];
+  let lastAdmitTick = -1;
 
-  constructor(market: LowStockItemsModel, recording: Recording, reached: ReportSituation) {
-    this.#market = market;
-    this.#recording = recording;
-    this.#reportSituation = reached;
-    this.#tickets = collectTickets(recording);
-  }
-
-  before(step: LogStep): void {
-    const { sale, holds } = this.#market;
-    if (step.thresholds !== undefined) this.#checkAdmissionRate(step);
-    for (const { asked, data } of callsOfKind(step.calls, "issue"))
-      if (data !== undefined)
-        this.#presaleAdmissions.set(data.ticket, { sale: asked.sale, tick: this.#market.tick });
-    for (const call of callsOfKind(step.calls, "claim")) {
-      const { asked, error } = call;
-      if (error === undefined) continue;
-      if (error.reason === "admission-limit")
-        assertRule(
-          exceedsUnitsPerBuyer(sale, asked.lines),
-          "a sale refused units within its limit",
-          call,
-          sale,
-        );
-      const added = addedLines(asked.lines, holds.get(asked.hold ?? "")?.lines);
-      const verdict =
-        sale !== undefined && usesAnyStock(added, saleItemNames) ? this.#evaluateTicket(sale, asked) : "kept";
-      if (error.reason !== "not-admitted") {
-        if (verdict === "admitted") this.#refusedTickets.add(asked.ticket);
-      } else if (verdict !== "unknown") {
-        assertRule(
-          verdict !== "admitted" && verdict !== "kept",
-          "a sale turned away who may buy",
-          call,
-          sale,
-        );
-        this.#reportSituation(refusalSituations[verdict]);
-      }
-    }
-  }
-
-  change(change: FeedChange, { time }: LogStep): void {
-    const { sale } = this.#market;
-    const lines = this.#market.unitsTakenByRequest(change);
-    if (sale === undefined || !usesAnyStock(lines, saleItemNames)) return;
-    if (change.by !== undefined) return this.#reportSituation("an administrator took units of a sale");
-    const claim = this.#findRequestForChange(change);
-    const verdict = this.#evaluateTicket(sale, claim);
-    assertRule(
-      !(verdict in refusalSituations),
-      `a sale's units were taken without an admission (${verdict})`,
-      claim,
-      change,
-      sale,
-    );
-    assertRule(
-      !exceedsUnitsPerBuyer(sale, claim.lines),
-      "an admission took more than the limit",
-      claim,
-      sale,
-    );
-    if (verdict === "kept")
-      return this.#reportSituation("a hold was changed with the admission that it had used");
-    const issued = this.#presaleAdmissions.get(claim.ticket);
-    if (issued !== undefined)
-      return void this.#presaleAdmissions.set(claim.ticket, { ...issued, isUsed: true });
-    const key = `${sale.shown.name} ${claim.customer}`;
-    if (this.#lastAdmissionUses.has(key)) this.#reportSituation("a customer was admitted a second time");
-    if (this.#refusedTickets.has(claim.ticket))
-      this.#reportSituation("an admission was used after a refusal");
-    if (claim.hold !== undefined) this.#reportSituation("an admission was used to change a hold");
-    if (lines.every(({ name }) => !saleItemNames.includes(name)))
-      this.#reportSituation("an admission was used through another item");
-    const arrival = arrivalSecondOfRank(this.#tickets.get(claim.ticket)?.rank ?? 0);
-    const validFrom = Math.max(arrival + 1, arrivalSecondAt(time - ticketInvalidationMarginMs, sale.opensAt));
-    return void this.#lastAdmissionUses.set(key, { hold: change.hold?.id, validFrom });
-  }
-
-  after(): void {
-    const { tick, free } = this.#market;
-    const units = saleItemNames.reduce((sum, stock) => sum + (free.get(stock) ?? 0), 0);
-    this.#maxFreeUnitsByTick[tick] = Math.max(this.#maxFreeUnitsByTick[tick] ?? 0, units);
-    const scarcest = Math.min(...saleItemNames.map((stock) => free.get(stock) || units));
-    this.#maxScarcestUnitsByTick[tick] = Math.max(this.#maxScarcestUnitsByTick[tick] ?? 0, scarcest);
-  }
-
-  #findRequestForChange(change: FeedChange): UnitsRequest {
+  function findRequestForChange(change: FeedChange): UnitsRequest {
     const { kind, hold, order } = change;
     const matches = (claim: UnitsRequest): boolean =>
       kind === "hold-changed" ? claim.hold === hold?.id : claim.reference === (order ?? hold)?.reference;
-    const call = callsOfKind(this.#recording.calls, "claim").find(({ asked }) => matches(asked));
+    const call = callsOfKind(recording.calls, "claim").find(({ asked }) => matches(asked));
     assertRule(call !== undefined, "nobody asked for these units", change);
     return call.asked;
   }
 
-  #evaluateTicket(
+  function evaluateTicket(
     { shown: { name, admissionSeconds, pacing }, waves }: Sale,
     claim: UnitsRequest,
   ): TicketVerdict {
-    const issued = this.#presaleAdmissions.get(claim.ticket);
+    const issued = presaleAdmissions.get(claim.ticket);
     if (issued?.sale === name)
-      return issued.isUsed
-        ? "used"
-        : this.#market.tick - issued.tick > admissionSeconds
-          ? "missed"
-          : "admitted";
-    const { sale, customer, rank } = this.#tickets.get(claim.ticket) ?? {};
+      return issued.isUsed ? "used" : market.tick - issued.tick > admissionSeconds ? "missed" : "admitted";
+    const { sale, customer, rank } = tickets.get(claim.ticket) ?? {};
     if (sale !== name) return "no-ticket";
     if (customer !== claim.customer) return "other-customer";
-    const use = this.#lastAdmissionUses.get(`${name} ${customer}`);
+    const use = lastAdmissionUses.get(`${name} ${customer}`);
     const wave = waves.find(({ below }) => rank !== undefined && rank < below);
-    const hasExpired = wave !== undefined && this.#market.tick - wave.tick > admissionSeconds;
+    const hasExpired = wave !== undefined && market.tick - wave.tick > admissionSeconds;
     if (claim.hold !== undefined && claim.hold === use?.hold)
       return pacing === "scarcest" && hasExpired ? "used" : "kept";
     if (rank === undefined) return waves.length === 0 ? "waiting" : "unknown";
@@ -208,13 +120,13 @@ export class AdmissionChecker implements ReplayChecker {
    * unit every admission period, and the other doubles every half period. If `unitsPerBuyer` is set, the limit is
    * always the free units divided by `unitsPerBuyer`, but at least 1.
    */
-  #checkAdmissionRate(step: LogStep): void {
-    const { tick, sale } = this.#market;
-    assertRule(tick > this.#lastAdmitTick, "the waiting room added two commands in one tick", step);
-    this.#lastAdmitTick = tick;
+  function checkAdmissionRate(step: LogStep): void {
+    const { tick, sale } = market;
+    assertRule(tick > lastAdmitTick, "the waiting room added two commands in one tick", step);
+    lastAdmitTick = tick;
     const { count = 0 } = step.thresholds?.find((each) => each.sale === sale?.id) ?? {};
-    if (sale === undefined || count === 0 || !this.#recording.hadTrueClocks) return;
-    const byTick = sale.shown.pacing === "scarcest" ? this.#maxScarcestUnitsByTick : this.#maxFreeUnitsByTick;
+    if (sale === undefined || count === 0 || !recording.hadTrueClocks) return;
+    const byTick = sale.shown.pacing === "scarcest" ? maxScarcestUnitsByTick : maxFreeUnitsByTick;
     const free = Math.max(...byTick.slice(Math.max(0, tick - leaderLagTicks)));
     const age = (step.time - sale.opensAt) / 1_000 / sale.shown.admissionSeconds;
     const { unitsPerBuyer } = sale.shown;
@@ -224,4 +136,83 @@ export class AdmissionChecker implements ReplayChecker {
         : Math.max(1, free / unitsPerBuyer);
     assertRule(count <= most, `${count} buyers were admitted for ${free} free units`, step, sale);
   }
+
+  return {
+    before(step: LogStep): void {
+      const { sale, holds } = market;
+      if (step.thresholds !== undefined) checkAdmissionRate(step);
+      for (const { asked, data } of callsOfKind(step.calls, "issue"))
+        if (data !== undefined) presaleAdmissions.set(data.ticket, { sale: asked.sale, tick: market.tick });
+      for (const call of callsOfKind(step.calls, "claim")) {
+        const { asked, error } = call;
+        if (error === undefined) continue;
+        if (error.reason === "admission-limit")
+          assertRule(
+            exceedsUnitsPerBuyer(sale, asked.lines),
+            "a sale refused units within its limit",
+            call,
+            sale,
+          );
+        const added = addedLines(asked.lines, holds.get(asked.hold ?? "")?.lines);
+        const verdict =
+          sale !== undefined && usesAnyStock(added, saleItemNames) ? evaluateTicket(sale, asked) : "kept";
+        if (error.reason !== "not-admitted") {
+          if (verdict === "admitted") refusedTickets.add(asked.ticket);
+        } else if (verdict !== "unknown") {
+          assertRule(
+            verdict !== "admitted" && verdict !== "kept",
+            "a sale turned away who may buy",
+            call,
+            sale,
+          );
+          reached(refusalSituations[verdict]);
+        }
+      }
+    },
+
+    change(change: FeedChange, { time }: LogStep): void {
+      const { sale } = market;
+      const lines = market.unitsTakenByRequest(change);
+      if (sale === undefined || !usesAnyStock(lines, saleItemNames)) return;
+      if (change.by !== undefined) return reached("an administrator took units of a sale");
+      const claim = findRequestForChange(change);
+      const verdict = evaluateTicket(sale, claim);
+      assertRule(
+        !(verdict in refusalSituations),
+        `a sale's units were taken without an admission (${verdict})`,
+        claim,
+        change,
+        sale,
+      );
+      assertRule(
+        !exceedsUnitsPerBuyer(sale, claim.lines),
+        "an admission took more than the limit",
+        claim,
+        sale,
+      );
+      if (verdict === "kept") return reached("a hold was changed with the admission that it had used");
+      const issued = presaleAdmissions.get(claim.ticket);
+      if (issued !== undefined) return void presaleAdmissions.set(claim.ticket, { ...issued, isUsed: true });
+      const key = `${sale.shown.name} ${claim.customer}`;
+      if (lastAdmissionUses.has(key)) reached("a customer was admitted a second time");
+      if (refusedTickets.has(claim.ticket)) reached("an admission was used after a refusal");
+      if (claim.hold !== undefined) reached("an admission was used to change a hold");
+      if (lines.every(({ name }) => !saleItemNames.includes(name)))
+        reached("an admission was used through another item");
+      const arrival = arrivalSecondOfRank(tickets.get(claim.ticket)?.rank ?? 0);
+      const validFrom = Math.max(
+        arrival + 1,
+        arrivalSecondAt(time - ticketInvalidationMarginMs, sale.opensAt),
+      );
+      return void lastAdmissionUses.set(key, { hold: change.hold?.id, validFrom });
+    },
+
+    after(): void {
+      const { tick, free } = market;
+      const units = saleItemNames.reduce((sum, stock) => sum + (free.get(stock) ?? 0), 0);
+      maxFreeUnitsByTick[tick] = Math.max(maxFreeUnitsByTick[tick] ?? 0, units);
+      const scarcest = Math.min(...saleItemNames.map((stock) => free.get(stock) || units));
+      maxScarcestUnitsByTick[tick] = Math.max(maxScarcestUnitsByTick[tick] ?? 0, scarcest);
+    },
+  };
 }

@@ -52,85 +52,17 @@ export const firstOvertakenEntry = (
   entries: readonly WaitingListEntry[],
 ) => entries.find((entry) => market.hasStock(lines) && !market.hasStock([...lines, entry]));
 
-export class OfferChecker implements ReplayChecker {
-  readonly #market: LowStockItemsModel;
-  readonly #itemNames: readonly string[];
-  readonly #reportSituation: ReportSituation;
+export function offerChecker(
+  market: LowStockItemsModel,
+  { names }: Recording,
+  reached: ReportSituation,
+): ReplayChecker {
   /** For each waiting-list entry that is owed an offer but has none yet, the tick at which the offer became due. */
-  #offerDueSinceTick = new Map<WaitingListEntry, number>();
+  let offerDueSinceTick = new Map<WaitingListEntry, number>();
 
-  constructor(market: LowStockItemsModel, { names }: Recording, reached: ReportSituation) {
-    this.#market = market;
-    this.#itemNames = names;
-    this.#reportSituation = reached;
-  }
-
-  before({ calls, changes }: LogStep): void {
-    const market = this.#market;
-    this.#checkPurchaseReducesWaitingQuantity(changes);
-    for (const call of callsOfKind(calls, "claim")) {
-      const { asked, error } = call;
-      if (error?.reason !== "insufficient-stock" || asked.hold !== undefined || !market.hasStock(asked.lines))
-        continue;
-      assertRule(
-        this.#eligibleCompetingEntries(asked.lines).length > 0,
-        "units were withheld for nobody",
-        call,
-      );
-      this.#reportSituation("units were withheld for an entry");
-    }
-    for (const call of callsOfKind(calls, "join")) {
-      const isAvailable = market.hasStock([call.asked]);
-      if (call.error?.reason === "item-available")
-        assertRule(isAvailable, "a sold-out item had no waiting list", call);
-    }
-  }
-
-  change(change: FeedChange, step: LogStep): void {
-    const market = this.#market;
-    const { kind, entry } = change;
-    const claimed = market.unitsTakenByRequest(change);
-    const passed = firstOvertakenEntry(market, claimed, this.#eligibleCompetingEntries(claimed));
-    assertRule(passed === undefined, "a buyer overtook the waiting list", passed, change);
-    const isAllowed =
-      kind === "hold-changed" || market.customerMayBuy(claimed, (change.hold ?? change.order)?.customer);
-    assertRule(isAllowed, "a purchase is beyond its customer's limit, with their offers", change);
-    if (kind === "hold-offered") this.#checkOffer(change, step);
-    if (kind === "waiting-list-left") this.#reportSituation("a customer left a waiting list");
-    if (kind !== "waiting-list-joined") return;
-    const earlier = [...market.waitingListEntries.values()].find(
-      ({ name, customer }) => name === entry?.name && customer === entry.customer,
-    );
-    assertRule(earlier === undefined, "a customer is twice on one waiting list", earlier, change);
-  }
-
-  after(step: LogStep): void {
-    const market = this.#market;
-    if (step.changes.length === 0 && step.thresholds === undefined) return;
-    this.#checkWithdrawnOffer(step.changes);
-    const freed = this.#itemsWithFreedUnits(step);
-    const dueSince = new Map<WaitingListEntry, number>();
-    for (const entry of market.waitingListEntries.values()) {
-      if (market.areOffersPaused || !market.canSell([entry], entry.customer)) continue;
-      const isFreed = usesAnyStock([entry], freed);
-      if (market.isReservedForSale([entry])) {
-        if (isFreed) this.#reportSituation("freed units went to a sale's queue instead of an entry");
-        continue;
-      }
-      assertRule(!isFreed, "a command freed units for an entry, and made no offer", entry, step);
-      dueSince.set(entry, this.#offerDueSinceTick.get(entry) ?? market.tick);
-    }
-    this.#offerDueSinceTick = dueSince;
-  }
-
-  end(): void {
-    for (const [entry, tick] of this.#offerDueSinceTick)
-      assertRule(this.#market.tick - tick < offerWithinTicks, "an entry that fits gets no offer", entry);
-  }
-
-  #checkPurchaseReducesWaitingQuantity(changes: readonly FeedChange[]): void {
+  function checkPurchaseReducesWaitingQuantity(changes: readonly FeedChange[]): void {
     const { customer, lines = [] } = changes.find(({ kind }) => kind === "order-placed")?.order ?? {};
-    for (const entry of this.#market.waitingListEntries.values()) {
+    for (const entry of market.waitingListEntries.values()) {
       if (entry.customer !== customer) continue;
       const left = Math.max(0, entry.quantity - countMatchingUnits(lines, (name) => name === entry.name));
       const change = changes.find((each) => each.entry?.id === entry.id);
@@ -139,10 +71,10 @@ export class OfferChecker implements ReplayChecker {
     }
   }
 
-  #checkWithdrawnOffer(changes: readonly FeedChange[]): void {
+  function checkWithdrawnOffer(changes: readonly FeedChange[]): void {
     const { offer, customer } = changes.find(({ kind }) => kind === "hold-ended")?.hold ?? {};
     if (offer !== true || !changes.some(({ kind }) => kind === "units-written-off")) return;
-    const entries = [...this.#market.waitingListEntries.values(), ...changes.map(({ entry }) => entry)];
+    const entries = [...market.waitingListEntries.values(), ...changes.map(({ entry }) => entry)];
     assertRule(
       entries.some((entry) => entry?.customer === customer),
       "a write-off cost a customer their place",
@@ -150,25 +82,22 @@ export class OfferChecker implements ReplayChecker {
     );
   }
 
-  #eligibleCompetingEntries(lines: readonly Line[]): readonly WaitingListEntry[] {
-    return satisfiableCompetingEntries(this.#market, lines).filter(
-      (entry) => !this.#market.isReservedForSale([entry]),
-    );
+  function eligibleCompetingEntries(lines: readonly Line[]): readonly WaitingListEntry[] {
+    return satisfiableCompetingEntries(market, lines).filter((entry) => !market.isReservedForSale([entry]));
   }
 
   /**
    * Returns the names of the items for which this command freed units. It counts units as freed even if the same
    * command then offered them to a waiting list.
    */
-  #itemsWithFreedUnits({ changes }: LogStep): readonly string[] {
+  function itemsWithFreedUnits({ changes }: LogStep): readonly string[] {
     const movements = changes.flatMap(({ kind, stock }) => (kind === "hold-offered" ? [] : stock));
-    return [...Map.groupBy(movements, ({ id }) => this.#itemNames[id - 1] ?? "")]
+    return [...Map.groupBy(movements, ({ id }) => names[id - 1] ?? "")]
       .filter(([, own]) => own.reduce((sum, { quantity }) => sum + quantity, 0) > 0)
       .map(([name]) => name);
   }
 
-  #checkOffer(change: FeedChange, step: LogStep): void {
-    const market = this.#market;
+  function checkOffer(change: FeedChange, step: LogStep): void {
     const { id = "", customer, lines: [line, ...others] = [] } = change.hold ?? {};
     const entry = market.waitingListEntries.get(id);
     const isAsked =
@@ -187,17 +116,16 @@ export class OfferChecker implements ReplayChecker {
       market.sale,
     );
     assertRule(!market.areOffersPaused, "an offer was made during a pause", change);
-    const [first] = this.#eligibleCompetingEntries([entry]);
+    const [first] = eligibleCompetingEntries([entry]);
     assertRule(first === entry, "an offer passed over an older entry that fits", first, change);
-    for (const situation of this.#situationsReachedByOffer(entry, step)) this.#reportSituation(situation);
+    for (const situation of situationsReachedByOffer(entry, step)) reached(situation);
   }
 
-  *#situationsReachedByOffer(
+  function* situationsReachedByOffer(
     entry: WaitingListEntry,
     step: LogStep,
   ): Iterable<Parameters<ReportSituation>[0]> {
-    const market = this.#market;
-    const isFreed = usesAnyStock([entry], this.#itemsWithFreedUnits(step));
+    const isFreed = usesAnyStock([entry], itemsWithFreedUnits(step));
     yield isFreed
       ? "an offer was made by the command that freed its units"
       : "an offer was made by a later tick";
@@ -212,4 +140,66 @@ export class OfferChecker implements ReplayChecker {
         : "an entry was passed over for its size";
     }
   }
+
+  return {
+    before({ calls, changes }: LogStep): void {
+      checkPurchaseReducesWaitingQuantity(changes);
+      for (const call of callsOfKind(calls, "claim")) {
+        const { asked, error } = call;
+        if (
+          error?.reason !== "insufficient-stock" ||
+          asked.hold !== undefined ||
+          !market.hasStock(asked.lines)
+        )
+          continue;
+        assertRule(eligibleCompetingEntries(asked.lines).length > 0, "units were withheld for nobody", call);
+        reached("units were withheld for an entry");
+      }
+      for (const call of callsOfKind(calls, "join")) {
+        const isAvailable = market.hasStock([call.asked]);
+        if (call.error?.reason === "item-available")
+          assertRule(isAvailable, "a sold-out item had no waiting list", call);
+      }
+    },
+
+    change(change: FeedChange, step: LogStep): void {
+      const { kind, entry } = change;
+      const claimed = market.unitsTakenByRequest(change);
+      const passed = firstOvertakenEntry(market, claimed, eligibleCompetingEntries(claimed));
+      assertRule(passed === undefined, "a buyer overtook the waiting list", passed, change);
+      const isAllowed =
+        kind === "hold-changed" || market.customerMayBuy(claimed, (change.hold ?? change.order)?.customer);
+      assertRule(isAllowed, "a purchase is beyond its customer's limit, with their offers", change);
+      if (kind === "hold-offered") checkOffer(change, step);
+      if (kind === "waiting-list-left") reached("a customer left a waiting list");
+      if (kind !== "waiting-list-joined") return;
+      const earlier = [...market.waitingListEntries.values()].find(
+        ({ name, customer }) => name === entry?.name && customer === entry.customer,
+      );
+      assertRule(earlier === undefined, "a customer is twice on one waiting list", earlier, change);
+    },
+
+    after(step: LogStep): void {
+      if (step.changes.length === 0 && step.thresholds === undefined) return;
+      checkWithdrawnOffer(step.changes);
+      const freed = itemsWithFreedUnits(step);
+      const dueSince = new Map<WaitingListEntry, number>();
+      for (const entry of market.waitingListEntries.values()) {
+        if (market.areOffersPaused || !market.canSell([entry], entry.customer)) continue;
+        const isFreed = usesAnyStock([entry], freed);
+        if (market.isReservedForSale([entry])) {
+          if (isFreed) reached("freed units went to a sale's queue instead of an entry");
+          continue;
+        }
+        assertRule(!isFreed, "a command freed units for an entry, and made no offer", entry, step);
+        dueSince.set(entry, offerDueSinceTick.get(entry) ?? market.tick);
+      }
+      offerDueSinceTick = dueSince;
+    },
+
+    end(): void {
+      for (const [entry, tick] of offerDueSinceTick)
+        assertRule(market.tick - tick < offerWithinTicks, "an entry that fits gets no offer", entry);
+    },
+  };
 }

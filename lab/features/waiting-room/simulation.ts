@@ -21,11 +21,11 @@ import { holdsEveryMs } from "../holds/simulation.ts";
 import { hasLinkedItems } from "../items/locations/simulation.ts";
 import { hasSaleDates } from "../items/simulation.ts";
 import { createCheckout, endedHoldTicks } from "./checkout.ts";
-import { AdmissionChecker, admissionSituations } from "./model-admission.ts";
+import { admissionChecker, admissionSituations } from "./model-admission.ts";
 import { scarceItems } from "./model-goods.ts";
 import { LowStockItemsModel, replayRecording } from "./model-market.ts";
-import { OfferChecker, offerSituations, offerWithinTicks } from "./model-offers.ts";
-import { PaymentChecker, paymentSituations } from "./model-payments.ts";
+import { offerChecker, offerSituations, offerWithinTicks } from "./model-offers.ts";
+import { paymentChecker, paymentSituations } from "./model-payments.ts";
 import { createQueueChecker, queueSituations } from "./model-queue.ts";
 import { createReadChecker } from "./model-reads.ts";
 import type { LoggedCommand, Recording } from "./model-recording.ts";
@@ -175,9 +175,9 @@ function joinWithScarceGoods(scene: SimulationContext<Situation>): Participant {
       };
       const market = new LowStockItemsModel();
       replayRecording(recording, market, [
-        new AdmissionChecker(market, recording, reached),
-        new OfferChecker(market, recording, reached),
-        new PaymentChecker(market, recording, reached),
+        admissionChecker(market, recording, reached),
+        offerChecker(market, recording, reached),
+        paymentChecker(market, recording, reached),
         createQueueChecker(market, recording, reached),
         createReadChecker(market, recording),
       ]);

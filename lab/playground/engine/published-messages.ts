@@ -19,45 +19,17 @@ const maxRememberedRequests = 500;
 
 type Ends = Pick<SentHttp, "from" | "to">;
 
-export class PublishedMessageLabeller {
+export function createMessageLabeller(hasLeader: boolean, codecs: Codecs["http"], narrate: Narrate) {
   /** The ids of the buyers' requests for which the catalog has taken stock more than once. */
-  readonly requestsAppliedTwice = new Set<number>();
-  readonly #hasLeader: boolean;
-  readonly #narrate: Narrate;
-  readonly #codecs: Codecs["http"];
+  const requestsAppliedTwice = new Set<number>();
   /**
    * The `reference` values of recent orders, kept to detect repeats. The first list has the orders that the front-end
    * sent, and the second those for which the catalog took stock.
    */
-  readonly #sentReferences: OrderRequest["reference"][] = [];
-  readonly #tradedReferences: OrderRequest["reference"][] = [];
+  const sentReferences: OrderRequest["reference"][] = [];
+  const tradedReferences: OrderRequest["reference"][] = [];
 
-  constructor(hasLeader: boolean, codecs: Codecs["http"], narrate: Narrate) {
-    this.#codecs = codecs;
-    this.#hasLeader = hasLeader;
-    this.#narrate = narrate;
-  }
-
-  /**
-   * Records that the catalog took stock for an order. The catalog reports this directly, because it may die
-   * before it replies.
-   */
-  noteTrade({ reference }: ItemChange): void {
-    if (this.#tradedReferences.includes(reference)) this.requestsAppliedTwice.add(Number(reference));
-    else keepNewest(this.#tradedReferences, reference, maxRememberedRequests);
-  }
-
-  describe({ from, to, request, reply }: SentHttp): FrameDescription {
-    const codec = this.#codecs[roleOf(reply === undefined ? to : from)];
-    const call = codec.readRequest({ headers: {}, body: "", ...request });
-    assert("route" in call, "a tier's request fits a route");
-    if (reply === undefined) return this.#describeRequest(call.request, { from, to });
-    const decoded = codec.readReply(call, { ...reply, headers: Object.fromEntries(reply.headers) });
-    assert(decoded.kind !== "unreadable", "a reply fits its route");
-    return this.#describeReply(decoded, call.request, { from, to });
-  }
-
-  #describeRequest(request: Request, { from, to }: Ends): FrameDescription {
+  function describeRequest(request: Request, { from, to }: Ends): FrameDescription {
     const about = aboutMessage(from, to);
     switch (request.kind) {
       case "look-up":
@@ -72,47 +44,46 @@ export class PublishedMessageLabeller {
         return { label: "which catalog?", topic: "order" };
       case "copy": {
         const { delta, name } = request.change;
-        this.#narrate(
-          `${from} takes ${-delta} ${name} from its stock without checking again, and tells ${to}.`,
-          { ...about, part: "stock" },
-        );
+        narrate(`${from} takes ${-delta} ${name} from its stock without checking again, and tells ${to}.`, {
+          ...about,
+          part: "stock",
+        });
         return { label: `${delta} ${name}`, topic: "replication" };
       }
       case "query":
-        this.#narrate(`The front-end asks ${to} for order #${request.number}.`, about);
+        narrate(`The front-end asks ${to} for order #${request.number}.`, about);
         return { label: `order #${request.number}?`, topic: "read" };
       case "trade":
-        if (!this.#hasLeader)
-          this.#narrate(`The front-end sends an order to ${to}, whose turn it is.`, about);
-        else if (this.#sentReferences.includes(request.wish.reference))
-          this.#narrate(
+        if (!hasLeader) narrate(`The front-end sends an order to ${to}, whose turn it is.`, about);
+        else if (sentReferences.includes(request.wish.reference))
+          narrate(
             `The front-end has no reply. It sends the order again, to ${to}, where it looks like a new order.`,
             about,
           );
-        else this.#narrate(`The front-end sends the order to the leader, ${to}. The order has no id.`, about);
-        keepNewest(this.#sentReferences, request.wish.reference, maxRememberedRequests);
+        else narrate(`The front-end sends the order to the leader, ${to}. The order has no id.`, about);
+        keepNewest(sentReferences, request.wish.reference, maxRememberedRequests);
         return { label: `${request.wish.quantity} ${request.wish.name}`, topic: "order", role: "order" };
       case "record":
-        this.#narrate(
+        narrate(
           `${from} has written order #${request.order.number} to its log, and sends a copy to ${to}.`,
           about,
         );
         return { label: `copy order #${request.order.number}`, topic: "replication" };
       case "invalidate":
-        if (this.#hasLeader)
-          this.#narrate(
-            "The catalog changes the stock, and tells the front-end to drop the item from its cache.",
-            { ...about, part: "cache" },
-          );
+        if (hasLeader)
+          narrate("The catalog changes the stock, and tells the front-end to drop the item from its cache.", {
+            ...about,
+            part: "cache",
+          });
         return { label: "invalidate", topic: "cache", role: "invalidation" };
       case "leader-is":
-        this.#narrate(
+        narrate(
           `The front-end picks order-${request.id} as the new leader. The announcement is on its way.`,
           aboutMessage(from, `order-${request.id}` as ProcessName),
         );
         return { label: `order-${request.id} leads`, topic: "election" };
       case "ping":
-        return this.#hasLeader ? { label: "ping", topic: "election" } : routineDescription("heartbeat");
+        return hasLeader ? { label: "ping", topic: "election" } : routineDescription("heartbeat");
       case "missed":
         return { label: "missed orders?", topic: "replication" };
       case "file-time":
@@ -124,12 +95,12 @@ export class PublishedMessageLabeller {
     }
   }
 
-  #describeReply(reply: Reply, request: Request, { from, to }: Ends): FrameDescription {
+  function describeReply(reply: Reply, request: Request, { from, to }: Ends): FrameDescription {
     const about = aboutMessage(from, to);
     if (reply.kind === "failed") return { label: "error", topic: "order" };
     if (request.kind === "missed") {
       const label = countWithNoun(reply.kind === "orders" ? reply.orders.length : 0, "order");
-      this.#narrate(
+      narrate(
         `${to} has asked for the orders after its last one, and gets ${label}. Nobody compares the logs with the stock.`,
         aboutMessage(to, from),
       );
@@ -140,31 +111,30 @@ export class PublishedMessageLabeller {
         return { label: "reply", topic: "order", role: "reply" };
       case "look-up":
         if (to === "frontend-1" || reply.kind !== "item") return { label: "result", topic: "read" };
-        if (!this.#hasLeader)
-          this.#narrate(
+        if (!hasLeader)
+          narrate(
             `${from} tells ${to} that ${reply.item.quantity} ${request.name} is in stock. It reserves nothing.`,
             about,
           );
         return { label: `${reply.item.quantity} in stock`, topic: "order" };
       case "update":
-        if (reply.kind === "item" && this.#hasLeader)
-          this.#narrateStockTaken(request.change, to, reply.item.quantity);
+        if (reply.kind === "item" && hasLeader) narrateStockTaken(request.change, to, reply.item.quantity);
         return { label: "taken", topic: "order" };
       case "record":
-        this.#narrate(`${from} confirms its copy of order #${request.order.number}.`, about);
+        narrate(`${from} confirms its copy of order #${request.order.number}.`, about);
         return { label: `have order #${request.order.number}`, topic: "replication" };
       case "invalidate":
         return { label: "invalidated", topic: "cache" };
       case "which-catalog":
         return { label: reply.kind === "server" ? `catalog-${reply.id}` : "none", topic: "order" };
       case "copy":
-        this.#narrate(
-          `${from} takes the ${request.change.name} that ${to} has sold from its own stock too.`,
-          { ...about, part: "stock" },
-        );
+        narrate(`${from} takes the ${request.change.name} that ${to} has sold from its own stock too.`, {
+          ...about,
+          part: "stock",
+        });
         return { label: "ok", topic: "replication" };
       case "query":
-        this.#narrate(
+        narrate(
           `${from} ${reply.kind === "order" ? "finds" : "does not find"} order #${request.number} in its log.`,
           about,
         );
@@ -174,7 +144,7 @@ export class PublishedMessageLabeller {
       case "resync":
         return { label: reply.kind === "items" ? "all items" : "nothing", topic: "replication" };
       case "ping":
-        return this.#hasLeader ? { label: "ok", topic: "election" } : routineDescription("ok");
+        return hasLeader ? { label: "ok", topic: "election" } : routineDescription("ok");
       case "leader-is":
       case "who-leads":
         return { label: "ok", topic: "election" };
@@ -183,11 +153,39 @@ export class PublishedMessageLabeller {
     }
   }
 
-  #narrateStockTaken({ name, traded, reference }: ItemChange, replica: ProcessName, left: number): void {
-    const again = this.requestsAppliedTwice.has(Number(reference)) ? " again, for the same order" : "";
-    this.#narrate(`${replica} has taken ${traded} ${name} from the catalog's stock${again}: ${left} left.`, {
+  function narrateStockTaken(
+    { name, traded, reference }: ItemChange,
+    replica: ProcessName,
+    left: number,
+  ): void {
+    const again = requestsAppliedTwice.has(Number(reference)) ? " again, for the same order" : "";
+    narrate(`${replica} has taken ${traded} ${name} from the catalog's stock${again}: ${left} left.`, {
       ...aboutMessage(replica, "catalog-1"),
       part: "stock",
     });
   }
+
+  return {
+    requestsAppliedTwice,
+
+    /**
+     * Records that the catalog took stock for an order. The catalog reports this directly, because it may die
+     * before it replies.
+     */
+    noteTrade({ reference }: ItemChange): void {
+      if (tradedReferences.includes(reference)) requestsAppliedTwice.add(Number(reference));
+      else keepNewest(tradedReferences, reference, maxRememberedRequests);
+    },
+
+    describe({ from, to, request, reply }: SentHttp): FrameDescription {
+      const codec = codecs[roleOf(reply === undefined ? to : from)];
+      const call = codec.readRequest({ headers: {}, body: "", ...request });
+      assert("route" in call, "a tier's request fits a route");
+      if (reply === undefined) return describeRequest(call.request, { from, to });
+      const decoded = codec.readReply(call, { ...reply, headers: Object.fromEntries(reply.headers) });
+      assert(decoded.kind !== "unreadable", "a reply fits its route");
+      return describeReply(decoded, call.request, { from, to });
+    },
+  };
 }
+export type PublishedMessageLabeller = ReturnType<typeof createMessageLabeller>;

@@ -27,7 +27,7 @@ import {
   type SystemView,
 } from "../protocol.ts";
 import type { Narrate, ProcessStatuses, SystemImplementation } from "./implementation.ts";
-import { PublishedMessageLabeller } from "./published-messages.ts";
+import { createMessageLabeller, type PublishedMessageLabeller } from "./published-messages.ts";
 import {
   addressOf,
   leaderProcessNames,
@@ -63,7 +63,7 @@ export class PublishedProtocol implements SystemImplementation {
       this.#orderFiles.set(name, new StoredFile(name, codecs(name).orderFile));
     for (const name of this.#namesOf("catalog"))
       this.#catalogFiles.set(name, new StoredFile(name, codecs(name).catalogFile));
-    this.#labeller = new PublishedMessageLabeller(protocol === "asterix", codecs("frontend-1").http, narrate);
+    this.#labeller = createMessageLabeller(protocol === "asterix", codecs("frontend-1").http, narrate);
   }
 
   #namesOf(role: "order" | "catalog"): readonly ProcessName[] {

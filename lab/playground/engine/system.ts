@@ -11,7 +11,7 @@ import type { Action, LinkView, ProcessName, ProcessTarget, SystemView } from ".
 import { Buyers } from "./buyers.ts";
 import type { Narrate, Processes, SystemImplementation } from "./implementation.ts";
 import { addressOf, playgroundMarket, roleOf } from "./shop.ts";
-import { Timeline } from "./timeline.ts";
+import { createTimeline, type Timeline } from "./timeline.ts";
 import { Traffic } from "./traffic.ts";
 
 /**
@@ -55,7 +55,7 @@ export class SimulatedSystem {
     this.implementation = implement(this.#processes, narrate);
     this.buyers = new Buyers(schedule, narrate, this.implementation);
     this.traffic = new Traffic(network, this.implementation, (name) => this.#refreshStatus(name));
-    this.#timeline = new Timeline(
+    this.#timeline = createTimeline(
       schedule,
       () => this.traffic.lastRequest && this.buyers.pending.get(this.traffic.lastRequest),
     );

@@ -31,53 +31,51 @@ function toShownEvent(timed: TimelineEvent): FormattedEvent {
   };
 }
 
-export class Timeline {
-  readonly events: FormattedEvent[] = [];
-  readonly #schedule: Schedule;
-  readonly #currentUserRequest: () => BuyerRequest | undefined;
-  readonly #traces = new RequestTraceCollector();
+/**
+ * `currentUserRequest` returns the request that the front-end is receiving at this moment, if the playground's user sent
+ * it. Otherwise it returns `undefined`.
+ */
+export function createTimeline(schedule: Schedule, currentUserRequest: () => BuyerRequest | undefined) {
+  const events: FormattedEvent[] = [];
+  const traces = new RequestTraceCollector();
   /** The requests that wait for their traces, keyed by the id of the trace. */
-  readonly #requestsByTraceId = new Map<string, BuyerRequest>();
+  const requestsByTraceId = new Map<string, BuyerRequest>();
 
-  /**
-   * The callback `received` returns the request that the front-end is receiving at this moment, if the playground's
-   * user sent it. Otherwise it returns `undefined`.
-   */
-  constructor(schedule: Schedule, received: () => BuyerRequest | undefined) {
-    this.#schedule = schedule;
-    this.#currentUserRequest = received;
-  }
-
-  add(process: string, event: TimelineEvent["event"]): void {
-    const timed = { at: this.#schedule.now, process, event };
-    this.#traces.add(timed, timed.at);
-    if (event.kind === "request-received") {
-      const request = this.#currentUserRequest();
-      if (request !== undefined) this.#requestsByTraceId.set(event.request, request);
-    } else if (event.kind === "request-answered") {
-      for (const ms of traceCollectionDelaysMs) this.#schedule.after(ms, () => this.#attachFinishedTraces());
-    } else if (!isRequestEvent(event)) keepNewest(this.events, toShownEvent(timed), eventsMax);
-  }
-
-  /** Completes the open traces of a front-end that has exited, because the restarted front-end will reuse their ids. */
-  recordExit(process: string): void {
-    const at = this.#schedule.now;
-    const event = {
-      kind: "process-exited",
-      code: null,
-      signal: "SIGKILL",
-      wanted: true,
-      restartInMs: null,
-    } as const;
-    this.#traces.add({ at, process, event }, at);
-    this.#attachFinishedTraces();
-  }
-
-  #attachFinishedTraces(): void {
-    for (const trace of this.#traces.takeFinished(this.#schedule.now)) {
-      const request = this.#requestsByTraceId.get(trace.request);
+  function attachFinishedTraces(): void {
+    for (const trace of traces.takeFinished(schedule.now)) {
+      const request = requestsByTraceId.get(trace.request);
       if (request !== undefined) request.trace = stepLines(trace, false);
-      this.#requestsByTraceId.delete(trace.request);
+      requestsByTraceId.delete(trace.request);
     }
   }
+
+  return {
+    events,
+
+    add(process: string, event: TimelineEvent["event"]): void {
+      const timed = { at: schedule.now, process, event };
+      traces.add(timed, timed.at);
+      if (event.kind === "request-received") {
+        const request = currentUserRequest();
+        if (request !== undefined) requestsByTraceId.set(event.request, request);
+      } else if (event.kind === "request-answered") {
+        for (const ms of traceCollectionDelaysMs) schedule.after(ms, () => attachFinishedTraces());
+      } else if (!isRequestEvent(event)) keepNewest(events, toShownEvent(timed), eventsMax);
+    },
+
+    /** Completes the open traces of a front-end that has exited, because the restarted front-end will reuse their ids. */
+    recordExit(process: string): void {
+      const at = schedule.now;
+      const event = {
+        kind: "process-exited",
+        code: null,
+        signal: "SIGKILL",
+        wanted: true,
+        restartInMs: null,
+      } as const;
+      traces.add({ at, process, event }, at);
+      attachFinishedTraces();
+    },
+  };
 }
+export type Timeline = ReturnType<typeof createTimeline>;

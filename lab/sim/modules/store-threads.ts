@@ -12,8 +12,7 @@ import { ByteReader } from "../../../src/lib/bytes.ts";
 import { OperatingFailure } from "../../../src/lib/failure.ts";
 import type { Hash128 } from "../../../src/lib/hash128.ts";
 import type { OrderNumber, Position } from "../../../src/lib/units.ts";
-import type { RowChanges } from "../../../src/market/state/state.ts";
-import { buildTableFields } from "../../../src/market/state/state.ts";
+import { buildTableFields, type RowChanges } from "../../../src/market/state/state.ts";
 import { itemsTable, orderRow } from "../../../src/market/tables/rows.ts";
 import type { ThreadCall, ThreadReport } from "../../../src/storage/sqlite/file/thread-messages.ts";
 import type { ReaderQueries } from "../../../src/storage/sqlite/queries.ts";
@@ -38,73 +37,59 @@ type MaybeAsyncCalls<Calls extends Readonly<Record<keyof Calls, (...args: never[
   ) => ReturnType<Calls[Name]> | Promise<ReturnType<Calls[Name]>>;
 };
 
-export function startThread(_entry: URL, options: WriterOptions | ReaderOptions): EventEmitter {
-  const file = diskOf(dirname(options.file)).store;
-  return "identity" in options
-    ? new SimulatedThread(file, writerCalls(file, options), options.retryMs)
-    : new SimulatedThread(file, readerCalls(file.rows), undefined);
-}
-
 /** The time to write one byte, on a simulated disk of normal speed. */
 const msPerByte = 0.000_03;
 
-class SimulatedThread extends EventEmitter {
-  readonly #file: StoreFile;
-  readonly #rows: MemoryStore;
-  readonly #calls: Readonly<Record<string, (...args: never[]) => unknown>>;
+export function startThread(_entry: URL, options: WriterOptions | ReaderOptions): EventEmitter {
+  const file = diskOf(dirname(options.file)).store;
+  const openedRows = file.rows;
+  const calls: Readonly<Record<string, (...args: never[]) => unknown>> =
+    "identity" in options ? writerCalls(file, options) : readerCalls(file.rows);
   /** How long the writer thread waits before it retries on a full disk. It is `undefined` for a reader thread. */
-  readonly #retryMs: number | undefined;
+  const retryMs = "identity" in options ? options.retryMs : undefined;
+  const thread = Object.assign(new EventEmitter(), { postMessage });
   /** The queued calls. The first one is in progress. */
-  readonly #messages: (ThreadCall | "close")[] = [];
-  #isDiskFull = false;
+  const messages: (ThreadCall | "close")[] = [];
+  let isDiskFull = false;
+  const execute = (): void => void executeFirst();
+  if (retryMs !== undefined) file.endTransaction = endTransaction;
 
-  constructor(file: StoreFile, calls: object, retryMs: number | undefined) {
-    super();
-    this.#file = file;
-    this.#rows = file.rows;
-    this.#calls = { ...calls };
-    this.#retryMs = retryMs;
-    if (retryMs !== undefined) file.endTransaction = () => this.#endTransaction();
+  function postMessage(message: ThreadCall | "close"): void {
+    if (messages.push(message) === 1) startNextCall();
   }
 
-  postMessage(message: ThreadCall | "close"): void {
-    if (this.#messages.push(message) === 1) this.#startNextCall();
-  }
-
-  #startNextCall(): void {
-    const [message] = this.#messages;
+  function startNextCall(): void {
+    const [message] = messages;
     if (message === undefined) return;
-    const { times } = this.#file;
-    if (message === "close") times.afterQuickCall(() => this.emit("exit"));
-    else if (this.#retryMs === undefined) times.afterQuickCall(this.#execute);
-    else times.sync(this.#execute, countPayloadBytes(message.args) * msPerByte);
+    const { times } = file;
+    if (message === "close") times.afterQuickCall(() => thread.emit("exit"));
+    else if (retryMs === undefined) times.afterQuickCall(execute);
+    else times.sync(execute, countPayloadBytes(message.args) * msPerByte);
   }
 
-  readonly #execute = (): void => void this.#executeFirst();
-
-  async #executeFirst(): Promise<void> {
-    const { id, name, args } = this.#messages[0] as ThreadCall;
+  async function executeFirst(): Promise<void> {
+    const { id, name, args } = messages[0] as ThreadCall;
     try {
-      this.#throwIfFileFaulty();
-      if (this.#waitIfDiskFull(name)) return;
-      const result = await this.#calls[name]?.(...(args as never[]));
-      this.#messages.shift();
-      this.#startNextCall();
-      this.#report({ kind: "result", id, result });
+      throwIfFileFaulty();
+      if (waitIfDiskFull(name)) return;
+      const result = await calls[name]?.(...(args as never[]));
+      messages.shift();
+      startNextCall();
+      send({ kind: "result", id, result });
     } catch (error) {
       assert(error instanceof OperatingFailure, () => String(error));
       const { code, message } = error;
-      this.#report({ kind: "failed", code, message, damage: error instanceof StoreDamage });
-      this.emit("exit");
+      send({ kind: "failed", code, message, damage: error instanceof StoreDamage });
+      thread.emit("exit");
     }
   }
 
-  #throwIfFileFaulty(): void {
-    const { damage, rows, path, failsToWrite } = this.#file;
+  function throwIfFileFaulty(): void {
+    const { damage, rows, path, failsToWrite } = file;
     // Report damage only if this thread has the current file open. If its file was deleted, `rows` and `damage`
     // describe the new file that replaced it.
-    if (damage !== undefined && rows === this.#rows) throw new StoreDamage(damage);
-    if (failsToWrite && this.#retryMs !== undefined)
+    if (damage !== undefined && rows === openedRows) throw new StoreDamage(damage);
+    if (failsToWrite && retryMs !== undefined)
       throw new OperatingFailure("storage", `${path}: SQLITE_IOERR_FSYNC: disk I/O error`);
   }
 
@@ -112,28 +97,30 @@ class SimulatedThread extends EventEmitter {
    * Returns true if the disk is full, so that the writer thread cannot execute the call. A retry is then scheduled. If
    * a close is queued, the thread exits instead, which is safe because the unwritten changes are still in the log.
    */
-  #waitIfDiskFull(name: string): boolean {
-    if (this.#retryMs === undefined) return false;
-    const isFull = this.#file.full && (name !== "open" || this.#file.owner === undefined);
-    if (isFull !== this.#isDiskFull) this.#report({ kind: "full", full: isFull });
-    this.#isDiskFull = isFull;
+  function waitIfDiskFull(name: string): boolean {
+    if (retryMs === undefined) return false;
+    const isFull = file.full && (name !== "open" || file.owner === undefined);
+    if (isFull !== isDiskFull) send({ kind: "full", full: isFull });
+    isDiskFull = isFull;
     if (!isFull) return false;
-    if (this.#messages.includes("close")) this.emit("exit");
-    else this.#file.times.timer(this.#retryMs, this.#execute);
+    if (messages.includes("close")) thread.emit("exit");
+    else file.times.timer(retryMs, execute);
     return true;
   }
 
   /** Called when the process ends. The transaction in progress randomly becomes durable or is lost. */
-  #endTransaction(): void {
-    const [message] = this.#messages;
-    const { full, times, failsToWrite, damage } = this.#file;
+  function endTransaction(): void {
+    const [message] = messages;
+    const { full, times, failsToWrite, damage } = file;
     if (message === undefined || message === "close" || full || failsToWrite || damage !== undefined) return;
-    if (times.machine.schedule.chance(0.5)) void this.#calls[message.name]?.(...(message.args as never[]));
+    if (times.machine.schedule.chance(0.5)) void calls[message.name]?.(...(message.args as never[]));
   }
 
-  #report(report: ThreadReport): void {
-    this.emit("message", report);
+  function send(report: ThreadReport): void {
+    thread.emit("message", report);
   }
+
+  return thread;
 }
 
 function countPayloadBytes(args: readonly unknown[]): number {

@@ -10,60 +10,57 @@ export interface FileContent<Row> {
   readonly unreadable: number;
 }
 
-export class FileCodec<Row extends Fields> {
-  readonly name: string;
-  readonly #layout: FileLayout;
-  readonly #schema: v.GenericSchema<unknown, Row>;
-  readonly #notation: Notation;
-
-  constructor(layout: FileLayout, schema: v.GenericSchema<unknown, Row>, notation: Notation, id = 0) {
-    this.name = layout.name(id);
-    this.#layout = layout;
-    this.#schema = schema;
-    this.#notation = notation;
-  }
-
-  write(rows: readonly Row[]): string {
-    const { header, record } = this.#layout;
-    const lines = rows.map((row) => this.writeLine(row));
-    if (typeof record !== "string") return `[\n${lines.join(",\n")}\n]\n`;
-    return [...(header === undefined ? [] : [header]), ...lines, ""].join("\n");
-  }
-
+export function createFileCodec<Row extends Fields>(
+  { name, header, record }: FileLayout,
+  schema: v.GenericSchema<unknown, Row>,
+  notation: Notation,
+  id = 0,
+) {
   /** A row's extras (extras.ts) follow a tab, as a URL's query. The documents' own clients cause none. */
-  writeLine(row: Row): string {
-    const { record } = this.#layout;
-    if (typeof record !== "string") return JSON.stringify(fill(record, row, this.#notation));
-    const line = fillText(record, row, this.#notation);
-    const extras = extrasOf(row, this.#readLine(line)) as Record<string, string> | undefined;
+  function writeLine(row: Row): string {
+    if (typeof record !== "string") return JSON.stringify(fill(record, row, notation));
+    const line = fillText(record, row, notation);
+    const extras = extrasOf(row, readLine(line)) as Record<string, string> | undefined;
     return extras === undefined ? line : `${line}\t${new URLSearchParams(extras).toString()}`;
   }
 
-  read(text: string): FileContent<Row> {
-    const { header, record } = this.#layout;
-    const content = text.replace(/^\uFEFF/, "");
-    if (content.trim() === "") return { rows: [], unreadable: 0 };
-    if (typeof record !== "string")
-      return this.check([tryParseJson(content)].flat().map((one) => match(record, one, this.#notation)));
-    const lines = content.split(/\r?\n/).filter((line) => line !== "" && line !== header);
-    return this.check(lines.map((line) => this.#readLine(line)));
-  }
-
   /** Keeps the values that are valid rows. */
-  check(values: readonly unknown[]): FileContent<Row> {
+  function check(values: readonly unknown[]): FileContent<Row> {
     const rows = values
-      .map((value) => v.safeParse(this.#schema, value))
+      .map((value) => v.safeParse(schema, value))
       .flatMap((one) => (one.success ? [one.output] : []));
     return { rows, unreadable: values.length - rows.length };
   }
 
-  #readLine(line: string): Row | undefined {
+  function readLine(line: string): Row | undefined {
     const [plain, query] = line.split("\t");
-    const fields = match(this.#layout.record, plain?.trimEnd(), this.#notation);
+    const fields = match(record, plain?.trimEnd(), notation);
     const extras = [...new URLSearchParams(query)].map(([key, value]) => [
       key,
       ["name", "side", "reference", "topic"].includes(key) ? value : Number(value),
     ]);
-    return this.check([fields && { ...fields, ...Object.fromEntries(extras) }]).rows[0];
+    return check([fields && { ...fields, ...Object.fromEntries(extras) }]).rows[0];
   }
+
+  return {
+    check,
+    writeLine,
+    name: name(id),
+
+    write(rows: readonly Row[]): string {
+      const lines = rows.map((row) => writeLine(row));
+      if (typeof record !== "string") return `[\n${lines.join(",\n")}\n]\n`;
+      return [...(header === undefined ? [] : [header]), ...lines, ""].join("\n");
+    },
+
+    read(text: string): FileContent<Row> {
+      const content = text.replace(/^\uFEFF/, "");
+      if (content.trim() === "") return { rows: [], unreadable: 0 };
+      if (typeof record !== "string")
+        return check([tryParseJson(content)].flat().map((one) => match(record, one, notation)));
+      const lines = content.split(/\r?\n/).filter((line) => line !== "" && line !== header);
+      return check(lines.map((line) => readLine(line)));
+    },
+  };
 }
+export type FileCodec<Row extends Fields> = ReturnType<typeof createFileCodec<Row>>;

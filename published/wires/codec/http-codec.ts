@@ -5,7 +5,7 @@ import type { Headers } from "../../protocol/headers.ts";
 import { NoAnswer, type Reply, type Request } from "../../protocol/messages.ts";
 import { addExtras } from "./extras.ts";
 import { showTemplate, showText } from "./notation.ts";
-import { type Call, flatten, noAnswerMessage, RouteCodec, type Unreadable } from "./route-codec.ts";
+import { type Call, createRouteCodec, flatten, noAnswerMessage, type Unreadable } from "./route-codec.ts";
 import { fill, fillText, isObject, type Notation, spacedJson, tryParseJson } from "./template.ts";
 import { error, type Route, type RouteReply, type Template } from "./wire.ts";
 
@@ -51,42 +51,15 @@ const plainText = (body: string): string => body.replace(/\r?\n$/, "");
 export const describeRoute = ({ line, body }: Route): string =>
   body === undefined ? showText(line) : `${showText(line)} ${showTemplate(body)}`;
 
-export class HttpCodec {
-  readonly routes: readonly Route[];
-  readonly #notation: Notation;
-  readonly #stringify: (value: unknown) => string;
-  readonly #codec: RouteCodec;
+export function createHttpCodec(allRoutes: readonly Route[], notation: Notation, hasCompactJson = false) {
+  const stringify = hasCompactJson ? JSON.stringify : spacedJson;
+  const codec = createRouteCodec(notation, commonHttpReplies);
   /** The routes by the first segment of their path. */
-  readonly #routesByName: ReadonlyMap<string | undefined, readonly Route[]>;
+  const routesByName = Map.groupBy(allRoutes, (route) => splitUrl(splitLine(route).url).name);
 
-  constructor(routes: readonly Route[], notation: Notation, hasCompactJson = false) {
-    this.#stringify = hasCompactJson ? JSON.stringify : spacedJson;
-    this.routes = routes;
-    this.#notation = notation;
-    this.#codec = new RouteCodec(notation, commonHttpReplies);
-    this.#routesByName = Map.groupBy(routes, (route) => splitUrl(splitLine(route).url).name);
-  }
-
-  /** Throws `NoAnswer` if the receiver would refuse the request as malformed. */
-  writeRequest(request: Request): { readonly call: Call; readonly http: WireRequest } {
-    const route = present(
-      this.routes.find(({ kind }) => kind === request.kind),
-      `a route for ${request.kind}`,
-    );
-    const [{ method, url }, fields] = [splitLine(route), flatten(request)];
-    const http = {
-      method,
-      url: fillText(url, fields, this.#notation, encodeURIComponent),
-      ...this.#writeBody(route.body, fill(route.body ?? null, fields, this.#notation)),
-    };
-    const call = this.readRequest(http);
-    if ("status" in call) throw new NoAnswer(`${route.line} cannot carry the request: ${call.message}`);
-    return { call: { ...call, request }, http: addExtras(http, request, call.request) };
-  }
-
-  readRequest(http: WireRequest): Call | BadRequest {
+  function readRequest(http: WireRequest): Call | BadRequest {
     const given = splitUrl(http.url);
-    const named = this.#routesByName.get(given.name);
+    const named = routesByName.get(given.name);
     if (named === undefined)
       return { status: 404, message: "There is no such route. GET / lists the routes." };
     const routes = named.filter((route) => splitLine(route).method === http.method);
@@ -100,7 +73,7 @@ export class HttpCodec {
         ...given,
         body: body && (typeof body === "string" ? plainText : tryParseJson)(http.body),
       };
-      const call = this.#codec.readRequest(route, { path, query, body }, value, http.headers);
+      const call = codec.readRequest(route, { path, query, body }, value, http.headers);
       if ("route" in call) return call;
       problems.push(call);
     }
@@ -109,20 +82,14 @@ export class HttpCodec {
     return { status: 400, message: `The request is wrong: ${why}. ${advice}`, isBodyWrong };
   }
 
-  /** Writes the reply for another tier, with its extras. */
-  writeReply(call: Call, reply: Reply): WireReply {
-    const http = this.writePlainReply(call, reply);
-    return addExtras(http, reply, this.readReply(call, http));
+  function writePlainReply(call: Call, reply: Reply): WireReply {
+    const { status, template, value } = codec.writeReply(call, reply);
+    return { status, ...writeBody(template, value) };
   }
 
-  writePlainReply(call: Call, reply: Reply): WireReply {
-    const { status, template, value } = this.#codec.writeReply(call, reply);
-    return { status, ...this.#writeBody(template, value) };
-  }
-
-  readReply(call: Call, { status, headers, body }: WireReply): Reply | Unreadable {
+  function readReply(call: Call, { status, headers, body }: WireReply): Reply | Unreadable {
     const value = tryParseJson(body);
-    return this.#codec.readReply(call, {
+    return codec.readReply(call, {
       status,
       headers,
       value,
@@ -130,11 +97,42 @@ export class HttpCodec {
     });
   }
 
-  #writeBody(template: Template | undefined, value: unknown): WireMessage {
+  function writeBody(template: Template | undefined, value: unknown): WireMessage {
     if (template === undefined) return { headers: {}, body: "" };
     if (typeof template === "string")
       return { headers: { "content-type": "text/plain; charset=utf-8" }, body: String(value) };
-    const body = this.#stringify(value);
+    const body = stringify(value);
     return { headers: { "content-type": "application/json" }, body };
   }
+
+  return {
+    readReply,
+    writePlainReply,
+    readRequest,
+    routes: allRoutes,
+
+    /** Throws `NoAnswer` if the receiver would refuse the request as malformed. */
+    writeRequest(request: Request): { readonly call: Call; readonly http: WireRequest } {
+      const route = present(
+        allRoutes.find(({ kind }) => kind === request.kind),
+        `a route for ${request.kind}`,
+      );
+      const [{ method, url }, fields] = [splitLine(route), flatten(request)];
+      const http = {
+        method,
+        url: fillText(url, fields, notation, encodeURIComponent),
+        ...writeBody(route.body, fill(route.body ?? null, fields, notation)),
+      };
+      const call = readRequest(http);
+      if ("status" in call) throw new NoAnswer(`${route.line} cannot carry the request: ${call.message}`);
+      return { call: { ...call, request }, http: addExtras(http, request, call.request) };
+    },
+
+    /** Writes the reply for another tier, with its extras. */
+    writeReply(call: Call, reply: Reply): WireReply {
+      const http = writePlainReply(call, reply);
+      return addExtras(http, reply, readReply(call, http));
+    },
+  };
 }
+export type HttpCodec = ReturnType<typeof createHttpCodec>;

@@ -5,7 +5,7 @@ import type { PyroCall, PyroResult } from "../../pyro/payload.ts";
 import { raising } from "../../pyro/raising.ts";
 import { addExtras } from "./extras.ts";
 import { showTemplate } from "./notation.ts";
-import { type Call, flatten, noAnswerMessage, RouteCodec, type Unreadable } from "./route-codec.ts";
+import { type Call, createRouteCodec, flatten, noAnswerMessage, type Unreadable } from "./route-codec.ts";
 import { fill, type Notation } from "./template.ts";
 import type { Method, PyroInterface, RouteReply } from "./wire.ts";
 
@@ -20,35 +20,13 @@ export function describeMethod({ line, body }: Method): string {
   return `${line}(${parameters.join(", ")})`;
 }
 
-export class PyroCodec {
-  readonly name: string;
-  readonly methods: readonly Method[];
-  readonly #notation: Notation;
-  readonly #codec: RouteCodec;
-
-  constructor({ name, methods }: PyroInterface, notation: Notation) {
-    this.name = name;
-    this.methods = methods;
-    this.#notation = notation;
-    this.#codec = new RouteCodec(notation, commonPyroReplies);
-  }
-
-  /** Returns `undefined` if no method serves the request. Throws `NoAnswer` if the receiver would refuse it as malformed. */
-  writeRequest(request: Request): { readonly call: Call<Method>; readonly pyro: PyroCall } | undefined {
-    const route = this.methods.find(({ kind }) => kind === request.kind);
-    if (route === undefined) return undefined;
-    // Arguments go by position, because another author's parameters may have other names.
-    const args = Object.values(route.body).map((part) => fill(part, flatten(request), this.#notation));
-    const pyro = { method: route.line, args, kwargs: {}, headers: {} };
-    const call = this.readRequest(pyro);
-    if (!("route" in call)) throw new NoAnswer(`${route.line} cannot carry the request`);
-    return { call: { ...call, request }, pyro: addExtras(pyro, request, call.request) };
-  }
+export function createPyroCodec({ name, methods }: PyroInterface, notation: Notation) {
+  const codec = createRouteCodec(notation, commonPyroReplies);
 
   /** Returns the request, or else the result that refuses it. */
-  readRequest({ method, args, kwargs, headers }: PyroCall): Call<Method> | PyroResult {
-    const route = this.methods.find(({ line }) => line === method);
-    if (route === undefined) return raising("builtins.AttributeError", `${this.name} has no such method.`);
+  function readRequest({ method, args, kwargs, headers }: PyroCall): Call<Method> | PyroResult {
+    const route = methods.find(({ line }) => line === method);
+    if (route === undefined) return raising("builtins.AttributeError", `${name} has no such method.`);
     const [names, advice] = [Object.keys(route.body), `Call ${describeMethod(route)}.`];
     const values = names.map((name, i) => [name, i < args.length ? args[i] : kwargs[name]] as const);
     if (
@@ -56,20 +34,15 @@ export class PyroCodec {
       values.some(([, one]) => one === undefined)
     )
       return raising("builtins.TypeError", `The arguments are wrong. ${advice}`);
-    const call = this.#codec.readRequest(route, route.body, Object.fromEntries(values), headers);
+    const call = codec.readRequest(route, route.body, Object.fromEntries(values), headers);
     if ("route" in call) return call;
     const message = `Bad request: ${call.problem}. ${advice}`;
-    return this.#writePlainReply({ route, sent: {} }, { kind: "error", status: 400, message });
+    return writePlainReply({ route, sent: {} }, { kind: "error", status: 400, message });
   }
 
-  writeReply(call: Call<Method>, reply: Reply): PyroResult {
-    const result = this.#writePlainReply(call, reply);
-    return addExtras(result, reply, this.readReply(call, result));
-  }
-
-  readReply(call: Call<Method>, result: PyroResult): Reply | Unreadable {
+  function readReply(call: Call<Method>, result: PyroResult): Reply | Unreadable {
     const read = (status: number, value: unknown): Reply | Unreadable =>
-      this.#codec.readReply(call, { status, headers: result.headers, value, text: value });
+      codec.readReply(call, { status, headers: result.headers, value, text: value });
     if ("exception" in result)
       return read(500, `${call.route.line} raised ${result.exception}: ${result.message}`);
     if (!call.route.returnsStatus) return read(200, result.value);
@@ -79,11 +52,36 @@ export class PyroCodec {
       : { kind: "unreadable", problem: "the result is not a tuple of an integer code and a response" };
   }
 
-  #writePlainReply(call: Omit<Call<Method>, "request">, reply: Reply): PyroResult {
-    const { status, value } = this.#codec.writeReply(call, reply);
+  function writePlainReply(call: Omit<Call<Method>, "request">, reply: Reply): PyroResult {
+    const { status, value } = codec.writeReply(call, reply);
     if (call.route.returnsStatus) return { value: new Tuple([status, value]), headers: {} };
     return status === 200
       ? { value, headers: {} }
       : raising(status < 500 ? "builtins.ValueError" : "builtins.RuntimeError", String(value));
   }
+
+  return {
+    readReply,
+    readRequest,
+    methods,
+    name,
+
+    /** Returns `undefined` if no method serves the request. Throws `NoAnswer` if the receiver would refuse it as malformed. */
+    writeRequest(request: Request): { readonly call: Call<Method>; readonly pyro: PyroCall } | undefined {
+      const route = methods.find(({ kind }) => kind === request.kind);
+      if (route === undefined) return undefined;
+      // Arguments go by position, because another author's parameters may have other names.
+      const args = Object.values(route.body).map((part) => fill(part, flatten(request), notation));
+      const pyro = { method: route.line, args, kwargs: {}, headers: {} };
+      const call = readRequest(pyro);
+      if (!("route" in call)) throw new NoAnswer(`${route.line} cannot carry the request`);
+      return { call: { ...call, request }, pyro: addExtras(pyro, request, call.request) };
+    },
+
+    writeReply(call: Call<Method>, reply: Reply): PyroResult {
+      const result = writePlainReply(call, reply);
+      return addExtras(result, reply, readReply(call, result));
+    },
+  };
 }
+export type PyroCodec = ReturnType<typeof createPyroCodec>;

@@ -91,90 +91,89 @@ function describeMismatch({ path, expected, found }: Mismatch, why: string | und
   return `${part} is ${shown} (${why === undefined ? `expected: ${showTemplate(expected)}` : quote(why)})`;
 }
 
-export class RouteCodec {
-  readonly #notation: Notation;
-  readonly #commonReplies: readonly RouteReply[];
-
-  /** Every route can give the `commonReplies`. */
-  constructor(notation: Notation, commonReplies: readonly RouteReply[]) {
-    this.#notation = notation;
-    this.#commonReplies = commonReplies;
-  }
-
-  /** Reads a request whose parameters are `value`. */
-  readRequest<Of extends Route>(
-    route: Of,
-    template: Template,
-    value: unknown,
-    headers: Headers,
-  ): Call<Of> | Unreadable {
-    const sent = match(template, value, this.#notation);
-    const read = sent && parse(requestSchema, { ...sent, kind: route.kind }, headers);
-    if (sent && read?.success && read.output.kind === route.kind)
-      return { request: read.output, route, sent };
-    return this.#explain(template, value, read?.issues);
-  }
-
-  writeReply(
-    { route, sent }: Omit<Call, "request">,
-    reply: Reply,
-  ): { readonly status: number; readonly template: Template; readonly value: unknown } {
-    const replies = [...route.replies, ...this.#commonReplies];
-    const [found] = meaningsOf(reply).flatMap((meaning) => replies.filter((one) => one[0] === meaning));
-    const [, status, template] = present(found, `the reply ${reply.kind} of ${route.line}`);
-    const filled = (part: Template): unknown => fill(part, { ...sent, ...flatten(reply) }, this.#notation);
-    return { status: Number(filled(status)), template, value: filled(template) };
-  }
-
-  /** Recognizes a reply by its wording, or else by its status, or else takes it for an error in the sender's own words. */
-  readReply(call: Call, received: ReceivedReply): Reply | Unreadable {
-    const { status, value } = received;
-    const all = [...call.route.replies, ...this.#commonReplies];
-    // A refusal that was sent with the status 200 by mistake must not pass for a success in other words.
-    const isRefusal = ([, other, template]: RouteReply): boolean =>
-      typeof other === "number" &&
-      other !== 200 &&
-      isObject(template) &&
-      match(template, value, this.#notation) !== undefined;
-    if (status === 200 && isObject(value) && (value.error || all.some(isRefusal)))
-      return { kind: "unreadable", problem: "a refusal must not have the status 200" };
-    const listed = all.filter((one) => one[1] === status);
-    // If the status says it all, another author's tier may word its reply differently. A 404 that is not JSON only says
-    // that the route is missing, and a 500 can mean anything.
-    const isAnyWording =
-      new Set(listed.map(([meaning]) => meaning)).size === 1 &&
-      (status === 200 || (status !== 500 && isObject(value)));
-    let first: Unreadable | undefined;
-    for (const one of [...listed, ...all.filter((one) => status >= 400 && one[1] === "{status}")]) {
-      const reply = this.#readAs(one, isAnyWording && !carriesData(one), call, received);
-      if (reply.kind !== "unreadable")
-        return all.some(([meaning]) => meaningsOf(reply).includes(meaning)) ? reply : wrongExtras;
-      if (listed.includes(one)) first ??= reply;
-    }
-    return (
-      first ?? { kind: "unreadable", problem: `the document has no such reply with the status ${status}` }
-    );
-  }
-
-  #readAs(
+/** Every route can give the `commonReplies`. */
+export function createRouteCodec(notation: Notation, commonReplies: readonly RouteReply[]) {
+  function readAs(
     [meaning, , template]: RouteReply,
     isAnyWording: boolean,
     { sent }: Call,
     { status, headers, value, text }: ReceivedReply,
   ): Reply | Unreadable {
     const body = typeof template === "string" ? text : value;
-    const fields = isAnyWording ? {} : match(template, body, this.#notation);
+    const fields = isAnyWording ? {} : match(template, body, notation);
     const known = { ...fieldsOfMeaning(meaning), ...(status >= 400 && { status }) };
     const read = fields && parse(replySchema, { ...sent, ...fields, ...known }, headers);
-    return read?.success ? read.output : this.#explain(template, body, read?.issues);
+    return read?.success ? read.output : explain(template, body, read?.issues);
   }
 
   /** Names the part of `value` that does not fit the template, or that has caused the schema's first issue. */
-  #explain(template: Template, value: unknown, [issue]: readonly v.BaseIssue<unknown>[] = []): Unreadable {
+  function explain(
+    template: Template,
+    value: unknown,
+    [issue]: readonly v.BaseIssue<unknown>[] = [],
+  ): Unreadable {
     const key = String(issue?.path?.at(-1)?.key);
     const isWrong = (fields: Fields): boolean => key in fields && fields[key] === issue?.input;
-    const mismatch = findMismatch(template, value, this.#notation, isWrong);
+    const mismatch = findMismatch(template, value, notation, isWrong);
     if (mismatch === undefined) return wrongExtras;
     return { kind: "unreadable", problem: describeMismatch(mismatch, issue?.message), path: mismatch.path };
   }
+
+  return {
+    /** Reads a request whose parameters are `value`. */
+    readRequest<Of extends Route>(
+      route: Of,
+      template: Template,
+      value: unknown,
+      headers: Headers,
+    ): Call<Of> | Unreadable {
+      const sent = match(template, value, notation);
+      const read = sent && parse(requestSchema, { ...sent, kind: route.kind }, headers);
+      if (sent && read?.success && read.output.kind === route.kind)
+        return { request: read.output, route, sent };
+      return explain(template, value, read?.issues);
+    },
+
+    writeReply(
+      { route, sent }: Omit<Call, "request">,
+      reply: Reply,
+    ): { readonly status: number; readonly template: Template; readonly value: unknown } {
+      const replies = [...route.replies, ...commonReplies];
+      const [found] = meaningsOf(reply).flatMap((meaning) => replies.filter((one) => one[0] === meaning));
+      const [, status, template] = present(found, `the reply ${reply.kind} of ${route.line}`);
+      const filled = (part: Template): unknown => fill(part, { ...sent, ...flatten(reply) }, notation);
+      return { status: Number(filled(status)), template, value: filled(template) };
+    },
+
+    /** Recognizes a reply by its wording, or else by its status, or else takes it for an error in the sender's own words. */
+    readReply(call: Call, received: ReceivedReply): Reply | Unreadable {
+      const { status, value } = received;
+      const all = [...call.route.replies, ...commonReplies];
+      // A refusal that was sent with the status 200 by mistake must not pass for a success in other words.
+      const isRefusal = ([, other, template]: RouteReply): boolean =>
+        typeof other === "number" &&
+        other !== 200 &&
+        isObject(template) &&
+        match(template, value, notation) !== undefined;
+      if (status === 200 && isObject(value) && (value.error || all.some(isRefusal)))
+        return { kind: "unreadable", problem: "a refusal must not have the status 200" };
+      const listed = all.filter((one) => one[1] === status);
+      // If the status says it all, another author's tier may word its reply differently. A 404 that is not JSON only says
+      // that the route is missing, and a 500 can mean anything.
+      const isAnyWording =
+        new Set(listed.map(([meaning]) => meaning)).size === 1 &&
+        (status === 200 || (status !== 500 && isObject(value)));
+      let first: Unreadable | undefined;
+      for (const one of [...listed, ...all.filter((one) => status >= 400 && one[1] === "{status}")]) {
+        const reply = readAs(one, isAnyWording && !carriesData(one), call, received);
+        if (reply.kind !== "unreadable")
+          return all.some(([meaning]) => meaningsOf(reply).includes(meaning)) ? reply : wrongExtras;
+        if (listed.includes(one)) first ??= reply;
+      }
+      return (
+        first ?? { kind: "unreadable", problem: `the document has no such reply with the status ${status}` }
+      );
+    },
+  };
 }
+export type RouteCodec = ReturnType<typeof createRouteCodec>;
