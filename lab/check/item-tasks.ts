@@ -26,83 +26,77 @@ import type { ItemTasks, SearchTask } from "./search.ts";
 
 const impossibleAction: ItemAction = { kind: "impossible" };
 
-/** Collects the operations of one item that the linearizability search must put in sequence. */
-class ItemTasksBuilder {
-  readonly name: string;
-  /**
-   * The item's initial state. It is set only if the history contains every change of the item. In that case, the values
-   * in replies are checked exactly.
-   */
-  readonly initialState: InitialItem | undefined;
-  /** Whether the item is changed by orders alone, and by no cancellation, hold or adjustment. */
-  readonly #isChangedOnlyByOrders: boolean;
-  readonly #tasks: Omit<SearchTask, "index">[] = [];
+/**
+ * Collects the operations of one item that the linearizability search must put in sequence. `initial` is set only if
+ * the history contains every change of the item. In that case, the values in replies are checked exactly. `tradesOnly`
+ * says whether the item is changed by orders alone, and by no cancellation, hold or adjustment.
+ */
+function createTasksBuilder(name: string, initial: InitialItem | undefined, tradesOnly: boolean) {
+  const tasks: Omit<SearchTask, "index">[] = [];
   /** Orders with unknown outcome, by the units that they add to the stock. */
-  readonly #unknownOrdersByUnits = new Map<number, Operation[]>();
+  const unknownOrdersByUnits = new Map<number, Operation[]>();
   /** Orders that a query found, although the history has no acknowledgement of them. */
-  readonly #ordersFoundByQuery: { readonly units: number; readonly query: Operation }[] = [];
+  const ordersFoundByQuery: { readonly units: number; readonly query: Operation }[] = [];
 
-  constructor(name: string, initial: InitialItem | undefined, tradesOnly: boolean) {
-    this.name = name;
-    this.initialState = initial;
-    this.#isChangedOnlyByOrders = tradesOnly;
-  }
-
-  add(
+  function add(
     operation: Operation,
     act: ItemAction | undefined,
     start = operation.start,
     end = endTimeOf(operation),
   ): void {
-    if (act !== undefined) this.#tasks.push({ operation, start, end, act });
+    if (act !== undefined) tasks.push({ operation, start, end, act });
   }
 
-  addUnknownOrder(operation: Operation, units: number): void {
-    const alike = this.#unknownOrdersByUnits.get(units);
-    if (alike === undefined) this.#unknownOrdersByUnits.set(units, [operation]);
-    else alike.push(operation);
-  }
+  return {
+    add,
+    initialState: initial,
 
-  addOrderFoundByQuery(query: Operation, units: number): void {
-    this.#ordersFoundByQuery.push({ units, query });
-  }
+    addUnknownOrder(operation: Operation, units: number): void {
+      const alike = unknownOrdersByUnits.get(units);
+      if (alike === undefined) unknownOrdersByUnits.set(units, [operation]);
+      else alike.push(operation);
+    },
 
-  observationAction(value: ItemValue = {}): ItemAction | undefined {
-    if (this.initialState !== undefined)
-      return { kind: "shown", value, tradesOnly: this.#isChangedOnlyByOrders };
-    if ((value.quantity ?? 0) < 0) return impossibleAction;
-    return value.volume === undefined ? undefined : { kind: "reached", volume: value.volume };
-  }
+    addOrderFoundByQuery(query: Operation, units: number): void {
+      ordersFoundByQuery.push({ units, query });
+    },
 
-  build(): ItemTasks {
-    const { name, initialState: initial } = this;
-    const isExact = initial !== undefined;
-    const byStart = (a: { readonly start: number }, b: { readonly start: number }): number =>
-      a.start - b.start;
-    const shapes = [...(isExact ? this.#unknownOrdersByUnits : [])].map(([units, orders]) => {
-      return { units, orders: orders.sort(byStart) };
-    });
-    // If a look-up found an order that was never acknowledged, then one of the requests with unknown outcome must have
-    // placed it. Match them by the number of units.
-    for (const [units, found] of isExact ? Map.groupBy(this.#ordersFoundByQuery, (one) => one.units) : []) {
-      const shape = shapes.findIndex((one) => one.units === units);
-      const queries = found.map(({ query }) => query).sort((a, b) => Number(a.number) - Number(b.number));
-      for (const [at, query] of queries.entries())
-        this.add(query, { kind: "found-unknown", shape, count: at + 1 });
-    }
-    const state = {
-      quantity: initial?.quantity ?? Number.NaN,
-      volume: initial?.volume ?? 0,
-      price: initial?.priceMinor,
-      held: 0,
-      placed: 0,
-      lastNumber: -1,
-      used: shapes.map(() => 0),
-    };
-    const tasks = this.#tasks.sort(byStart).map((task, index) => ({ ...task, index }));
-    return { name, isExact, initial: state, tasks, shapes };
-  }
+    observationAction(value: ItemValue = {}): ItemAction | undefined {
+      if (initial !== undefined) return { kind: "shown", value, tradesOnly };
+      if ((value.quantity ?? 0) < 0) return impossibleAction;
+      return value.volume === undefined ? undefined : { kind: "reached", volume: value.volume };
+    },
+
+    build(): ItemTasks {
+      const isExact = initial !== undefined;
+      const byStart = (a: { readonly start: number }, b: { readonly start: number }): number =>
+        a.start - b.start;
+      const shapes = [...(isExact ? unknownOrdersByUnits : [])].map(([units, orders]) => {
+        return { units, orders: orders.sort(byStart) };
+      });
+      // If a look-up found an order that was never acknowledged, then one of the requests with unknown outcome must have
+      // placed it. Match them by the number of units.
+      for (const [units, found] of isExact ? Map.groupBy(ordersFoundByQuery, (one) => one.units) : []) {
+        const shape = shapes.findIndex((one) => one.units === units);
+        const queries = found.map(({ query }) => query).sort((a, b) => Number(a.number) - Number(b.number));
+        for (const [at, query] of queries.entries())
+          add(query, { kind: "found-unknown", shape, count: at + 1 });
+      }
+      const state = {
+        quantity: initial?.quantity ?? Number.NaN,
+        volume: initial?.volume ?? 0,
+        price: initial?.priceMinor,
+        held: 0,
+        placed: 0,
+        lastNumber: -1,
+        used: shapes.map(() => 0),
+      };
+      const sorted = tasks.sort(byStart).map((task, index) => ({ ...task, index }));
+      return { name, isExact, initial: state, tasks: sorted, shapes };
+    },
+  };
 }
+type ItemTasksBuilder = ReturnType<typeof createTasksBuilder>;
 
 /** Builds the search input for each item. `expiries` are the expiries of holds, which take effect without a request. */
 export function buildSearchTasksByItem(
@@ -124,7 +118,7 @@ export function buildSearchTasksByItem(
   }
   const items = new Map<string, ItemTasksBuilder>();
   const itemOf = (name: string): ItemTasksBuilder => {
-    const item = items.get(name) ?? new ItemTasksBuilder(name, beginnings.get(name), !amended.has(name));
+    const item = items.get(name) ?? createTasksBuilder(name, beginnings.get(name), !amended.has(name));
     items.set(name, item);
     return item;
   };

@@ -108,7 +108,7 @@ const baseStateSizeInCounters = 16;
 
 export function searchLinearization(item: ItemTasks, configurationsMax: number): SearchResult {
   const { tasks, shapes, initial: state } = item;
-  const queue = new ConfigurationQueue();
+  const queue = createConfigurationQueue();
   const seen = new Set<string>();
   let configurations = 0;
   const beginning = { state, open: [], next: 0, last: undefined, unaided: undefined, isTried: false };
@@ -251,30 +251,28 @@ function linearizeObservations(
  * A priority queue of search configurations: the one with the most linearized operations comes first, and ties are
  * first in, first out.
  */
-class ConfigurationQueue {
-  readonly #queuesByLinearizedCount = new Map<
-    number,
-    { readonly added: SearchConfiguration[]; taken: number }
-  >();
-  #highestLinearizedCount = 0;
+function createConfigurationQueue() {
+  const levels = new Map<number, { readonly added: SearchConfiguration[]; taken: number }>();
+  let highest = 0;
+  return {
+    add(one: SearchConfiguration): void {
+      const count = linearizedCount(one);
+      const known = levels.get(count);
+      if (known === undefined) levels.set(count, { added: [one], taken: 0 });
+      else known.added.push(one);
+      highest = Math.max(highest, count);
+    },
 
-  add(one: SearchConfiguration): void {
-    const level = linearizedCount(one);
-    const known = this.#queuesByLinearizedCount.get(level);
-    if (known === undefined) this.#queuesByLinearizedCount.set(level, { added: [one], taken: 0 });
-    else known.added.push(one);
-    this.#highestLinearizedCount = Math.max(this.#highestLinearizedCount, level);
-  }
-
-  take(): SearchConfiguration | undefined {
-    for (; this.#highestLinearizedCount >= 0; this.#highestLinearizedCount--) {
-      const level = this.#queuesByLinearizedCount.get(this.#highestLinearizedCount);
-      const one = level?.added[level.taken++];
-      if (one !== undefined) return one;
-      this.#queuesByLinearizedCount.delete(this.#highestLinearizedCount);
-    }
-    return undefined;
-  }
+    take(): SearchConfiguration | undefined {
+      for (; highest >= 0; highest--) {
+        const level = levels.get(highest);
+        const one = level?.added[level.taken++];
+        if (one !== undefined) return one;
+        levels.delete(highest);
+      }
+      return undefined;
+    },
+  };
 }
 
 function toDeadEnd(one: SearchConfiguration): DeadEnd {

@@ -1,7 +1,7 @@
 /** Plays the scenarios of one published system on a temporary market of real processes. */
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import { Market } from "../harness/market.ts";
-import { DemoClient } from "./demo-client.ts";
+import { createDemoClient } from "./demo-client.ts";
 import { demoCacheCapacity, formatList, type Scenario } from "./scene.ts";
 import { publishedSystems } from "./systems.ts";
 import { watchMarket } from "./traced-market.ts";
@@ -30,7 +30,7 @@ export async function runSystemDemo(
     const { processes, leader } = traced.isCourse ? await market.status() : await market.untilHealthy();
     const started = `Started ${formatList(processes.map((row) => row.name))}.`;
     transcript.add(leader === null ? started : `${started} The leader is ${leader}.`, "");
-    const context = { ...system, market, traced, transcript, client: new DemoClient(name, traced) };
+    const context = { ...system, market, traced, transcript, client: createDemoClient(name, traced) };
     for (const [i, scene] of scenario.scenes.entries()) {
       transcript.beginScene(i + 1, scene.title, scene.introduction);
       await scene.play(context);

@@ -3,8 +3,9 @@
  * invalidated the item.
  */
 import { assert } from "../../src/lib/assert.ts";
+import { recordOf } from "../shopper/tally.ts";
 import { type BarChart, formatNumber, msBars } from "./charts.ts";
-import { cacheVariants, type EvaluationOptions, type MarketPair, recordOf } from "./experiment-market.ts";
+import { cacheVariants, type EvaluationOptions, type MarketPair } from "./experiment-market.ts";
 import { publishedPygmyTimes } from "./published.ts";
 import type { ReportSection, Table } from "./report.ts";
 import { operationNames, readKinds, tierBars, tierRequests } from "./tier-times.ts";

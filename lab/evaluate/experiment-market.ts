@@ -59,10 +59,6 @@ export async function withMarkets<Result, Name extends string>(
   return await use(markets);
 }
 
-/** Builds a record with a value for each of the `keys`. */
-export const recordOf = <Key extends string, Value>(keys: readonly Key[], make: (key: Key) => Value) =>
-  Object.fromEntries(keys.map((key) => [key, make(key)])) as Record<Key, Value>;
-
 /**
  * The market with a cache and the one without, which most experiments compare. Both run throughout, so that they share
  * the same machine load.

@@ -68,15 +68,7 @@ export interface FaultRun extends Victim {
   readonly slowestLookupMs: number | undefined;
 }
 
-export interface FaultResult {
-  /** Look-up-and-order iterations per second, over all clients. */
-  readonly rate: number;
-  readonly warmUp: Pick<FaultRun, "orders" | "errors" | "mismatches">;
-  readonly runs: readonly FaultRun[];
-  /** The differences between the order replicas' databases. It is empty if they are equal. */
-  readonly differences: string;
-  readonly replicas: readonly { readonly name: string; readonly position: number; readonly orders: number }[];
-}
+export type FaultResult = Awaited<ReturnType<typeof runFaults>>;
 
 async function totalCacheMisses(market: Market): Promise<number> {
   const counts = (await market.processes("frontend")).flatMap(({ cache }) => cache ?? []);
@@ -130,7 +122,7 @@ export async function measureFaults(trial: EvaluationOptions): Promise<FaultResu
   return await withMarkets(options, trial, ({ market }) => runFaults(market, trial));
 }
 
-async function runFaults(market: Market, trial: EvaluationOptions): Promise<FaultResult> {
+async function runFaults(market: Market, trial: EvaluationOptions) {
   // Warm up, because the first requests of a process are slow.
   const iterations = trial.quick ? warmUpRounds.quick : warmUpRounds.full;
   const first = await startShop({ url: market.url, clients: clientCount, p: 1, iterations, sides: "buy" })
@@ -139,6 +131,7 @@ async function runFaults(market: Market, trial: EvaluationOptions): Promise<Faul
   const runs: FaultRun[] = [];
   for (const fault of faultKinds) runs.push(await runFault(fault, market, trial));
   await market.untilHealthy();
+  /** The differences between the order replicas' databases. It is empty if they are equal. */
   const differences = await market.findReplicaDifferences("--deep");
   const replicas = (await market.processes("order")).map(({ name, position = 0, orders = 0 }) => ({
     name,

@@ -1,22 +1,16 @@
 /** `bazaar evaluate`: repeats the experiments of the published systems, on markets of its own. */
 import type { MarketOptions } from "../harness/market.ts";
-import { type CacheSizeResult, describeCacheSizes, measureCacheSizes } from "./cache-size.ts";
-import { type CoherenceResult, describeCoherence, measureCoherence } from "./coherence.ts";
+import { describeCacheSizes, measureCacheSizes } from "./cache-size.ts";
+import { describeCoherence, measureCoherence } from "./coherence.ts";
 import { type EvaluationOptions, experimentMarketOptions, withMarkets } from "./experiment-market.ts";
-import { describeFaults, type FaultResult, findDatabaseProblem, measureFaults } from "./faults.ts";
-import { describeLatency, type LatencyMeasurement, measureLatency } from "./latency.ts";
+import { describeFaults, findDatabaseProblem, measureFaults } from "./faults.ts";
+import { describeLatency, measureLatency } from "./latency.ts";
 import type { RemoteEvaluation } from "./remote.ts";
 import { type ReportSection, renderFindings, renderPage } from "./report.ts";
-import { measureWithMetadata, quickRunNotice, type RunMetadata, runMetadataRows } from "./run-facts.ts";
-import { describeTiers, measureTiers, type TierResult } from "./tier-times.ts";
+import { measureWithMetadata, quickRunNotice, runMetadataRows } from "./run-facts.ts";
+import { describeTiers, measureTiers } from "./tier-times.ts";
 
-export interface Evaluation extends RunMetadata {
-  readonly latency: readonly LatencyMeasurement[];
-  readonly tiers: TierResult;
-  readonly coherence: CoherenceResult;
-  readonly faults: FaultResult;
-  readonly cacheSizes: CacheSizeResult;
-}
+export type Evaluation = Awaited<ReturnType<typeof evaluate>>;
 
 /**
  * Runs all five experiments, and passes progress lines to `tell`. The first three experiments compare a market that has
@@ -27,7 +21,7 @@ export async function evaluate(
   trial: EvaluationOptions,
   tell: (line: string) => void,
   compared: MarketOptions = {},
-): Promise<Evaluation> {
+) {
   const step = async <Result>(name: string, run: () => Promise<Result>): Promise<Result> => {
     const begun = performance.now();
     tell(name);

@@ -2,6 +2,8 @@
  * The tier experiment of `bazaar evaluate`: measures the time that sequential searches, look-ups and purchases spend in
  * the client, front-end, catalog and order replica, with and without a cache.
  */
+
+import { recordOf } from "../shopper/tally.ts";
 import { type BarChart, formatNumber, type LegendEntry, msBars } from "./charts.ts";
 import {
   cacheLegend,
@@ -10,7 +12,6 @@ import {
   experimentItems,
   itemPath,
   type MarketPair,
-  recordOf,
   topicPath,
 } from "./experiment-market.ts";
 import { publishedPygmyTimes } from "./published.ts";

@@ -41,35 +41,15 @@ export interface AuditEvidence {
   readonly payments: readonly Payment[];
 }
 
-/** The balance of an item with stock of its own: `before` + `restocked` = `sold` + `left`. */
-export interface StockBalance {
-  readonly item: string;
-  readonly before: number;
-  readonly restocked: number;
-  readonly sold: number;
-  readonly left: number;
-}
-
-export interface Audit {
-  readonly units: readonly StockBalance[];
-  readonly payments: {
-    readonly received: number;
-    readonly ordered: number;
-    /** The number of orders that were placed after their hold had expired. */
-    readonly retaken: number;
-    readonly refundedTooLate: number;
-    readonly refundedPaidTwice: number;
-  };
-  /** One sentence for each discrepancy. */
-  readonly problems: readonly string[];
-}
+export type Audit = ReturnType<typeof auditRehearsal>;
 
 const ownStock = ({ uses, ownQuantity, quantity }: ItemStock): number | undefined =>
   uses === undefined ? quantity : ownQuantity;
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
 
-function auditUnits({ before, after, orders, changes }: AuditEvidence, problems: string[]): StockBalance[] {
+/** Returns the balance of each item with stock of its own: `before` + `restocked` = `sold` + `left`. */
+function auditUnits({ before, after, orders, changes }: AuditEvidence, problems: string[]) {
   const lines = orders.filter(({ status }) => status === "filled").flatMap((order) => order.lines);
   const usesOf = new Map(before.map(({ id, uses = [] }) => [id, [{ id, units: 1 }, ...uses]]));
   const taken = lines.flatMap(({ id, quantity }) =>
@@ -125,7 +105,7 @@ function auditOrders({ orders, changes, payments }: AuditEvidence, problems: str
     if (own.length > 1) problems.push(`${customer} has ${own.length} orders`);
 }
 
-function auditPayments({ orders, changes, payments }: AuditEvidence, problems: string[]): Audit["payments"] {
+function auditPayments({ orders, changes, payments }: AuditEvidence, problems: string[]) {
   // Take each order's hold from the change feed, because the list of orders does not include it.
   const holdOf = new Map(
     changes.flatMap(({ order }) => (order?.hold === undefined ? [] : [[order.number, order.hold]])),
@@ -135,6 +115,7 @@ function auditPayments({ orders, changes, payments }: AuditEvidence, problems: s
     changes.filter(({ kind }) => kind === "refund-due"),
     ({ hold }) => hold?.id,
   );
+  /** The number of orders that were placed after their hold had expired. */
   const retaken = changes.filter(({ kind }) => kind === "hold-retaken").length;
   const counts = { received: payments.length, ordered: 0, retaken, refundedTooLate: 0, refundedPaidTwice: 0 };
   const paidHolds = new Set<string | undefined>(payments.map(({ hold }) => hold));
@@ -163,7 +144,8 @@ function auditPayments({ orders, changes, payments }: AuditEvidence, problems: s
   return counts;
 }
 
-export function auditRehearsal(evidence: AuditEvidence): Audit {
+export function auditRehearsal(evidence: AuditEvidence) {
+  /** One sentence for each discrepancy. */
   const problems: string[] = [];
   const units = auditUnits(evidence, problems);
   auditOrders(evidence, problems);

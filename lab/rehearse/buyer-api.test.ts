@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { servedConnectionsMax } from "../../src/processes/frontend/connections/client-connections.ts";
-import { BuyerApi } from "./buyer-api.ts";
+import { createBuyerApi } from "./buyer-api.ts";
 import { computeFileBudget } from "./own-limits.ts";
 
 /**
@@ -31,7 +31,7 @@ async function startFakeFrontend(t: TestContext, connectionsMax: number) {
     server.close();
   });
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const api = new BuyerApi([url], connectionsMax, ended.signal);
+  const api = createBuyerApi([url], connectionsMax, ended.signal);
   const connectionsOf = async (...calls: readonly string[]): Promise<unknown[]> => {
     const numbers = [];
     for (const [browser, path = "keep"] of calls.map((call) => call.split(" "))) {

@@ -7,7 +7,7 @@ import { retryCause, waitBeforeRetryMs } from "../../src/client/retry.ts";
 import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-failure.ts";
 import { browserPost, formatRequest, preflightOf, serverPost } from "../harness/browser-requests.ts";
 import { ConnectionPool } from "./connection-pool.ts";
-import { createSharedSleep, type Sleep } from "./shared-sleep.ts";
+import { createSharedSleep } from "./shared-sleep.ts";
 
 /** A POST request to the market. */
 export interface BuyerApiCall {
@@ -56,72 +56,71 @@ export const rehearsalFailure = (why: string): CommandFailure =>
 export const refusalFailure = (what: string, { reason, message }: Refusal): CommandFailure =>
   rehearsalFailure(`${what} was refused with ${reason}: ${message}`);
 
-export class BuyerApi {
-  readonly sleep: Sleep;
-  readonly counts = { requests: 0, repeated: 0 };
-  readonly #signal: AbortSignal;
-  readonly #pools: readonly ConnectionPool[];
+/**
+ * `urls` are the addresses of the front-ends, and `connectionsMax` is the most connections to open to each. Aborting
+ * `signal` closes the connections, and makes all calls reject.
+ */
+export function createBuyerApi(urls: readonly string[], connectionsMax: number, signal: AbortSignal) {
+  const counts = { requests: 0, repeated: 0 };
   /** For each path, the customers whose browser has cached the answer to its CORS preflight. */
-  readonly #preflighted = new Map<string, Set<string>>();
-  #refusedConnectionCount = 0;
+  const preflighted = new Map<string, Set<string>>();
+  let refusedConnectionCount = 0;
+  const pools = urls.map((url) => new ConnectionPool(url, connectionsMax));
+  const sleep = createSharedSleep(signal);
+  signal.addEventListener("abort", () => {
+    for (const pool of pools) pool.close();
+  });
 
-  /**
-   * `urls` are the addresses of the front-ends, and `connectionsMax` is the most connections to open to each. Aborting
-   * `signal` closes the connections, and makes all calls reject.
-   */
-  constructor(urls: readonly string[], connectionsMax: number, signal: AbortSignal) {
-    this.#pools = urls.map((url) => new ConnectionPool(url, connectionsMax));
-    this.#signal = signal;
-    this.sleep = createSharedSleep(signal);
-    signal.addEventListener("abort", () => {
-      for (const pool of this.#pools) pool.close();
-    });
-  }
-
-  get connections(): ConnectionCounts {
-    return {
-      opened: this.#pools.reduce((sum, { counts }) => sum + counts.opened, 0),
-      peak: Math.max(...this.#pools.map(({ counts }) => counts.peak)),
-      refused: this.#refusedConnectionCount,
-    };
-  }
-
-  /**
-   * Sends a request, retrying at the next front-end after each failure. Rejects if there is no final reply within
-   * `requestDeadlineMs`. A browser's first request to a path follows a CORS preflight.
-   */
-  async call<Data>(call: BuyerApiCall): Promise<Reply<Data>> {
-    const { path, token, body, browser, isPoll } = call;
-    const post = browser === undefined ? serverPost : browserPost;
-    const request = post(`/api/${path}`, token, body, isPoll ? undefined : randomUUID());
-    if (browser !== undefined && !this.#preflighted.get(path)?.has(browser)) {
-      const { error } = await this.#send(call, formatRequest(preflightOf(request)));
-      if (error !== undefined) throw refusalFailure("a browser's CORS preflight", error);
-      this.#preflighted.set(path, (this.#preflighted.get(path) ?? new Set<string>()).add(browser));
-    }
-    return await this.#send(call, formatRequest(request));
-  }
-
-  async #send<Data>(call: BuyerApiCall, text: string): Promise<Reply<Data>> {
-    const client = call.browser ?? `shop ${this.counts.requests % shopServerConnectionCount}`;
-    const first = call.frontend ?? this.counts.requests;
+  async function send<Data>(call: BuyerApiCall, text: string): Promise<Reply<Data>> {
+    const client = call.browser ?? `shop ${counts.requests % shopServerConnectionCount}`;
+    const first = call.frontend ?? counts.requests;
     let firstFailureMs: number | undefined;
-    this.counts.requests++;
+    counts.requests++;
     for (let attempts = 1; ; attempts++) {
-      this.#signal.throwIfAborted();
-      const pool = this.#pools[(first + attempts - 1) % this.#pools.length] as ConnectionPool;
+      signal.throwIfAborted();
+      const pool = pools[(first + attempts - 1) % pools.length] as ConnectionPool;
       const outcome = await pool.send(client, text, call.isPoll === true);
       if (outcome.kind === "answered" && retryCause(outcome, true) === undefined)
         return JSON.parse(outcome.body) as Reply<Data>;
       if (outcome.kind === "answered" && outcome.body.includes("Too many connections"))
-        this.#refusedConnectionCount++;
+        refusedConnectionCount++;
       firstFailureMs ??= performance.now();
       if (performance.now() - firstFailureMs > requestDeadlineMs) {
         const last = outcome.kind === "lost" ? outcome.cause.message : outcome.body;
         throw rehearsalFailure(`POST /${call.path} had no answer in ${requestDeadlineMs / 1_000} s: ${last}`);
       }
-      this.counts.repeated++;
-      await this.sleep(waitBeforeRetryMs(outcome, attempts, Math.random));
+      counts.repeated++;
+      await sleep(waitBeforeRetryMs(outcome, attempts, Math.random));
     }
   }
+
+  return {
+    counts,
+    sleep,
+
+    get connections(): ConnectionCounts {
+      return {
+        opened: pools.reduce((sum, { counts }) => sum + counts.opened, 0),
+        peak: Math.max(...pools.map(({ counts }) => counts.peak)),
+        refused: refusedConnectionCount,
+      };
+    },
+
+    /**
+     * Sends a request, retrying at the next front-end after each failure. Rejects if there is no final reply within
+     * `requestDeadlineMs`. A browser's first request to a path follows a CORS preflight.
+     */
+    async call<Data>(call: BuyerApiCall): Promise<Reply<Data>> {
+      const { path, token, body, browser, isPoll } = call;
+      const post = browser === undefined ? serverPost : browserPost;
+      const request = post(`/api/${path}`, token, body, isPoll ? undefined : randomUUID());
+      if (browser !== undefined && !preflighted.get(path)?.has(browser)) {
+        const { error } = await send(call, formatRequest(preflightOf(request)));
+        if (error !== undefined) throw refusalFailure("a browser's CORS preflight", error);
+        preflighted.set(path, (preflighted.get(path) ?? new Set<string>()).add(browser));
+      }
+      return await send(call, formatRequest(request));
+    },
+  };
 }
+export type BuyerApi = ReturnType<typeof createBuyerApi>;

@@ -13,7 +13,7 @@ import { openFilesMax } from "../../src/processes/supervisor/children/open-files
 import type { Market } from "../harness/market.ts";
 import { formatCount } from "../shopper/report-text.ts";
 import { auditRehearsal } from "./audit.ts";
-import { BuyerApi, rehearsalFailure, requestDeadlineMs } from "./buyer-api.ts";
+import { createBuyerApi, rehearsalFailure, requestDeadlineMs } from "./buyer-api.ts";
 import { startMarketCopy } from "./market-copy.ts";
 import { addShopKey, fetchItemsWithComponents } from "./operator.ts";
 import { type RehearsalOptions, wantedUnitsMax } from "./options.ts";
@@ -58,7 +58,7 @@ async function rehearseOnCopy(
     return opened;
   };
   const client = connect(token);
-  const api = new BuyerApi(await market.frontendUrls(), budget.connections, ended);
+  const api = createBuyerApi(await market.frontendUrls(), budget.connections, ended);
   const goods = await prepareGoods(client, options);
   const key = await addShopKey(client);
   const lastOrder = (await client.orders({ limit: 1 })).orders[0]?.number ?? -1;

@@ -33,26 +33,14 @@ export interface SaleRehearsalContext {
   readonly say: (line: string) => void;
 }
 
-export interface SaleRehearsalResult {
-  readonly tally: Tally;
-  /** The time from the sale's opening until every buyer had left the queue and finished paying. */
-  readonly queueSeconds: number;
-  /** The time from the sale's creation to the end of the rehearsal. */
-  readonly seconds: number;
-  /** When the last order was placed before the rehearsal began to cancel orders, in Unix milliseconds. */
-  readonly lastOrderMs: number | undefined;
-  readonly cancelled: number;
-  readonly killed: string | undefined;
-  /** Why the rehearsal was abandoned, if the sale stalled. */
-  readonly stall: string | undefined;
-}
+export type SaleRehearsalResult = Awaited<ReturnType<typeof playSale>>;
 
 const feedPollMs = 500;
 const killPollMs = 20;
 const progressIntervalMs = 10_000;
 
 /** Runs the sale until all buyers have finished, or until it stalls. Rejects if a request gets no usable answer. */
-export async function playSale(context: SaleRehearsalContext): Promise<SaleRehearsalResult> {
+export async function playSale(context: SaleRehearsalContext) {
   const { market, client, api, key, shop, options, roles, sale, items, units, wantsMax, say } = context;
   const opensMs = Date.parse(sale.opensAt);
   const tally = new Tally();
@@ -141,17 +129,21 @@ export async function playSale(context: SaleRehearsalContext): Promise<SaleRehea
     group.start(buyer.visit(role.kind === "greedy" ? greedyTricks(buyer, stage) : undefined));
   }
   if (options.killsLeader) group.start(killLeader());
+  /** Why the rehearsal was abandoned, if the sale stalled. */
   let stall = await followFeedUntil(
     "every buyer has an answer",
     async () => tally.finishedBuyerCount === roles.length,
   );
   isQueueOver = true;
+  /** The time from the sale's opening until every buyer had left the queue and finished paying. */
   const queueSeconds = Math.max(0, Date.now() - opensMs) / 1_000;
   const orders = await readOrders();
   const cancelled = stall === undefined ? await cancelSomeOrders(orders) : 0;
   stall ??= await followFeedUntil("the last holds and offers have ended", () => haveHoldsAndOffersEnded());
+  /** The time from the sale's creation to the end of the rehearsal. */
   const seconds = (Date.now() - opensMs + leadMs) / 1_000;
   const lastOrder = orders.at(-1);
+  /** When the last order was placed before the rehearsal began to cancel orders, in Unix milliseconds. */
   const lastOrderMs = lastOrder && Date.parse(lastOrder.at);
   return { tally, queueSeconds, seconds, lastOrderMs, cancelled, killed: killedLeader, stall };
 }

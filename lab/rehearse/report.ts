@@ -5,7 +5,7 @@
 
 import type { Order, Sale } from "../../src/client/types.ts";
 import { type ExitCode, exitCodes } from "../../src/lib/command-line/command-failure.ts";
-import type { LatencySummary } from "../shopper/histogram.ts";
+import { recordOf } from "../shopper/tally.ts";
 import type { Audit } from "./audit.ts";
 import type { ConnectionCounts } from "./buyer-api.ts";
 import type { RehearsalOptions } from "./options.ts";
@@ -13,77 +13,17 @@ import type { SaleRehearsalResult } from "./play.ts";
 import { isRankConsistentWithSeed, matchesSeedHash } from "./published-rank.ts";
 import { type BuyerKind, buyerKinds } from "./roles.ts";
 import type { WaitingRoomLogCost } from "./room-cost.ts";
-import { type BuyerOutcome, type BuyerRecord, buyerOutcomes, type Tally } from "./tally.ts";
+import { type BuyerRecord, buyerOutcomes, type Tally } from "./tally.ts";
 
-export interface RankCheck {
-  /** The number of buyers who were given a rank (a place in the queue). */
-  readonly buyers: number;
-  /** How many of the ranked buyers have a ticket from before the opening. */
-  readonly early: number;
-  /** The number of buyers who were given a place in the queue that does not match the published lottery seed. */
-  readonly wrong: number;
-}
+export type RehearsalReport = ReturnType<typeof buildRehearsalReport>;
 
-export interface RehearsalReport {
-  readonly seed: number;
-  readonly buyers: number;
-  readonly frontends: number;
-  readonly items: readonly string[];
-  readonly admissionSeconds: number;
-  readonly unitsPerBuyer: number | null;
-  /** The units that were available when the sale was created. */
-  readonly units: number;
-  /** The units in orders that are not cancelled. */
-  readonly sold: number;
-  readonly killedLeader: string | null;
-  /**
-   * Durations in seconds: from the sale's opening to the last order (`lastOrder`) and to the last answer
-   * (`lastAnswer`), and from its creation to the end (`all`).
-   */
-  readonly seconds: { readonly lastOrder: number | null; readonly lastAnswer: number; readonly all: number };
-  readonly outcomes: Readonly<Record<BuyerKind, Readonly<Record<BuyerOutcome, number>>>>;
-  readonly times: Readonly<Record<"untilAdmitted" | "untilSoldOut" | "holds" | "polls", LatencySummary>>;
-  /**
-   * Waiting-room counts: buyers whom the market admitted (`admitted`), admitted buyers who found no units left
-   * (`foundNothing`), and admissions that buyers missed (`missed`).
-   */
-  readonly room: { readonly admitted: number; readonly foundNothing: number; readonly missed: number };
-  readonly ranks: Readonly<Record<"greedy" | "others", RankCheck>>;
-  readonly cheats: Tally["cheats"];
-  readonly waitingList: {
-    readonly joined: number;
-    readonly cancelledOrders: number;
-    readonly offers: number;
-  };
-  readonly log: WaitingRoomLogCost & {
-    readonly entriesPerSecond: number;
-    readonly commandsPerSecond: number;
-  };
-  readonly requests: {
-    readonly sent: number;
-    readonly repeated: number;
-    readonly refusals: Tally["refusals"];
-  };
+export interface RehearsalObservations {
   readonly connections: ConnectionCounts;
   /**
    * Signs that the bottleneck was the load generator (the process that simulates the buyers) instead of the market. See
    * own-limits.ts.
    */
   readonly ownLimits: { readonly saturatedSeconds: number; readonly copyFilesMax: number | null };
-  readonly accounts: Omit<Audit, "problems">;
-  /** The orders, with the customer who placed each. */
-  readonly orders: readonly {
-    readonly number: number;
-    readonly customer: string | undefined;
-    readonly kind: BuyerKind | undefined;
-    readonly item: string | undefined;
-    readonly status: string;
-  }[];
-  /** One sentence for each violation that the rehearsal found. Empty if it passed. */
-  readonly problems: readonly string[];
-}
-
-export interface RehearsalObservations extends Pick<RehearsalReport, "connections" | "ownLimits"> {
   readonly options: RehearsalOptions;
   readonly items: readonly string[];
   readonly units: number;
@@ -102,10 +42,13 @@ export interface RehearsalObservations extends Pick<RehearsalReport, "connection
 const countMatching = <Row>(rows: readonly Row[], matches: (row: Row) => boolean): number =>
   rows.filter(matches).length;
 
-function checkRanks(seed: string, stories: readonly BuyerRecord[]): RankCheck {
+function checkRanks(seed: string, stories: readonly BuyerRecord[]) {
   return {
+    /** The number of buyers who were given a rank (a place in the queue). */
     buyers: countMatching(stories, ({ ranks }) => ranks.length > 0),
+    /** How many of the ranked buyers have a ticket from before the opening. */
     early: countMatching(stories, ({ ranks }) => ranks.some(({ isEarly }) => isEarly)),
+    /** The number of buyers who were given a place in the queue that does not match the published lottery seed. */
     wrong: countMatching(
       stories,
       ({ ranks }) => !ranks.every((told) => isRankConsistentWithSeed(seed, told)),
@@ -127,9 +70,8 @@ function countAdmittedWithoutUnits({ buyerRecords: stories, admittedRank }: Tall
 
 function findWaitingRoomProblems(
   { sale, seedHash, played, cost, connections }: RehearsalObservations,
-  ranks: RehearsalReport["ranks"],
+  wrong: number,
 ): string[] {
-  const wrong = ranks.greedy.wrong + ranks.others.wrong;
   return [
     played.stall,
     connections.refused > 0 &&
@@ -144,17 +86,14 @@ function findWaitingRoomProblems(
   ].filter((problem) => typeof problem === "string");
 }
 
-export function buildRehearsalReport(seen: RehearsalObservations): RehearsalReport {
+export function buildRehearsalReport(seen: RehearsalObservations) {
   const { options, items, units, sale, played, orders, cost } = seen;
   const { tally, seconds, lastOrderMs } = played;
   const { problems, ...accounts } = seen.audit;
   const storiesOf = Map.groupBy(tally.buyerRecords, ({ kind }) => kind);
   const outcomesOf = (kind: BuyerKind) =>
-    Object.fromEntries(
-      buyerOutcomes.map((name) => [
-        name,
-        countMatching(storiesOf.get(kind) ?? [], ({ outcome }) => outcome === name),
-      ]),
+    recordOf(buyerOutcomes, (name) =>
+      countMatching(storiesOf.get(kind) ?? [], ({ outcome }) => outcome === name),
     );
   const ranks = {
     greedy: checkRanks(sale.seed ?? "", storiesOf.get("greedy") ?? []),
@@ -173,25 +112,33 @@ export function buildRehearsalReport(seen: RehearsalObservations): RehearsalRepo
     items,
     admissionSeconds: sale.admissionSeconds,
     unitsPerBuyer: sale.unitsPerBuyer ?? null,
+    /** The units that were available when the sale was created. */
     units,
+    /** The units in orders that are not cancelled. */
     sold: orders
       .flatMap(({ status, lines }) => (status === "filled" ? lines : []))
       .reduce((sum, { quantity }) => sum + quantity, 0),
     killedLeader: played.killed ?? null,
+    /**
+     * Durations in seconds: from the sale's opening to the last order (`lastOrder`) and to the last answer
+     * (`lastAnswer`), and from its creation to the end (`all`).
+     */
     seconds: {
       lastOrder: lastOrderMs === undefined ? null : (lastOrderMs - Date.parse(sale.opensAt)) / 1_000,
       lastAnswer: played.queueSeconds,
       all: seconds,
     },
-    outcomes: Object.fromEntries(
-      buyerKinds.map((kind) => [kind, outcomesOf(kind)]),
-    ) as RehearsalReport["outcomes"],
+    outcomes: recordOf(buyerKinds, outcomesOf),
     times: {
       untilAdmitted: tally.waitsUntilAdmitted.summary(),
       untilSoldOut: tally.waitsUntilSoldOut.summary(),
       holds: tally.holdLatencies.summary(),
       polls: tally.pollLatencies.summary(),
     },
+    /**
+     * Waiting-room counts: buyers whom the market admitted (`admitted`), admitted buyers who found no units left
+     * (`foundNothing`), and admissions that buyers missed (`missed`).
+     */
     room: {
       admitted: sale.admitted,
       foundNothing: countAdmittedWithoutUnits(tally),
@@ -209,10 +156,16 @@ export function buildRehearsalReport(seen: RehearsalObservations): RehearsalRepo
     connections: seen.connections,
     ownLimits: seen.ownLimits,
     accounts,
+    /** The orders, with the customer who placed each. */
     orders: orders.map(({ number, customer, lines, status }) => {
       return { number, customer, kind: kindOf.get(customer), item: lines[0]?.name, status };
     }),
-    problems: [...findWaitingRoomProblems(seen, ranks), ...problems, ...seen.marketProblems],
+    /** One sentence for each violation that the rehearsal found. Empty if it passed. */
+    problems: [
+      ...findWaitingRoomProblems(seen, ranks.greedy.wrong + ranks.others.wrong),
+      ...problems,
+      ...seen.marketProblems,
+    ],
   };
 }
 

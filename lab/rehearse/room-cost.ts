@@ -3,30 +3,27 @@ import { replayLog } from "../../src/processes/inspection/replayed-log.ts";
 import { replicaFilesOf } from "../../src/processes/inspection/replica-files.ts";
 import type { Market } from "../harness/market.ts";
 
-export interface WaitingRoomLogCost {
-  /** The number of log entries with a waiting-room command. */
-  readonly entries: number;
-  /**
-   * How many log entries contain only waiting-room commands, and so exist only because of the waiting room. An entry
-   * that also contains the leader's once-a-second tick does not count.
-   */
-  readonly ownEntries: number;
-  readonly commands: number;
-  /** The highest number of waiting-room commands between two of the leader's once-a-second ticks. */
-  readonly commandsPerTickMax: number;
-  /** The number of all commands during the rehearsal, by kind. */
-  readonly allCommands: Readonly<Record<string, number>>;
-}
+export type WaitingRoomLogCost = Awaited<ReturnType<typeof measureWaitingRoomLogCost>>;
 
 /** Counts the waiting room's commands in the leader's committed log entries after `afterIndex`. */
-export async function measureWaitingRoomLogCost(
-  market: Market,
-  afterIndex: number,
-): Promise<WaitingRoomLogCost> {
+export async function measureWaitingRoomLogCost(market: Market, afterIndex: number) {
   const leader = await market.leader();
   const { commitIndex = 0 } = await market.process(leader);
+  /** The number of all commands during the rehearsal, by kind. */
   const allCommands: Record<string, number> = {};
-  const cost = { entries: 0, ownEntries: 0, commands: 0, commandsPerTickMax: 0, allCommands };
+  const cost = {
+    /** The number of log entries with a waiting-room command. */
+    entries: 0,
+    /**
+     * How many log entries contain only waiting-room commands, and so exist only because of the waiting room. An entry
+     * that also contains the leader's once-a-second tick does not count.
+     */
+    ownEntries: 0,
+    commands: 0,
+    /** The highest number of waiting-room commands between two of the leader's once-a-second ticks. */
+    commandsPerTickMax: 0,
+    allCommands,
+  };
   let sinceTick = 0;
   await replayLog(replicaFilesOf(market.data, leader), 0, ({ index, batch }) => {
     const kinds: readonly string[] =

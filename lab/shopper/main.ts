@@ -8,7 +8,7 @@ import { createCheckedClient, type ShopRunContext } from "./checked-client.ts";
 import { createRandomChoices } from "./choices.ts";
 import { ClientGroup } from "./client-group.ts";
 import { defaultIterations, defaultShopOptions, findShopOptionErrors, type ShopOptions } from "./options.ts";
-import { Pacer } from "./pacer.ts";
+import { createPacer } from "./pacer.ts";
 import { restockPeriodically } from "./periodic-restock.ts";
 import { type ShopSnapshot, takeShopSnapshot } from "./progress.ts";
 import { type HistoryRecorder, openHistoryRecorder } from "./recorder.ts";
@@ -111,7 +111,7 @@ async function runClients(
   tally.markOrderGap(start);
   const timer =
     options.seconds === undefined ? undefined : setTimeout(() => group.stop(), options.seconds * 1_000);
-  const pacer = options.rate === undefined ? undefined : new Pacer(options.rate, clock);
+  const pacer = options.rate === undefined ? undefined : createPacer(options.rate, clock);
   const rounds = options.iterations ?? (options.seconds === undefined ? defaultIterations : Infinity);
   const restocking = restockPeriodically(options, names, tally, group.signal);
   for (const shopper of shoppers)

@@ -1,6 +1,6 @@
 /** Shows the progress of `bazaar shop` in one line of the terminal. */
 import { formatInteger } from "./report-text.ts";
-import { byRequestKind, type RequestKind, requestKinds, type ShopTally } from "./tally.ts";
+import { type RequestKind, recordOf, requestKinds, type ShopTally } from "./tally.ts";
 
 /** The counters of a `shop` run at one moment. */
 export interface ShopSnapshot {
@@ -15,7 +15,10 @@ export interface ShopSnapshot {
 export function takeShopSnapshot(tally: ShopTally, atNs: number): ShopSnapshot {
   const { isShopping: shopping, latencies } = tally;
   const { rounds, ordersPlaced: placed, ordersVerified: verified } = tally.counts;
-  const answers = byRequestKind((kind) => ({ count: latencies[kind].count, sumNs: latencies[kind].sumNs }));
+  const answers = recordOf(requestKinds, (kind) => ({
+    count: latencies[kind].count,
+    sumNs: latencies[kind].sumNs,
+  }));
   return { atNs, shopping, rounds, placed, verified, answers };
 }
 

@@ -51,12 +51,9 @@ export class ShopCounts {
   mismatchesTotal = 0;
 }
 
-export const byRequestKind = <Value>(make: (kind: RequestKind) => Value): Record<RequestKind, Value> =>
-  Object.fromEntries(requestKinds.map((kind) => [kind, make(kind)])) as Record<RequestKind, Value>;
-
 export class ShopTally {
   readonly counts = new ShopCounts();
-  readonly latencies = byRequestKind(() => new Histogram());
+  readonly latencies = recordOf(requestKinds, () => new Histogram());
   readonly refusals = new Map<string, number>();
   restocks = 0;
   /** How the queries for the order number in the options were answered. */
@@ -100,3 +97,7 @@ export class ShopTally {
     if (this.counts.errorMessages.length < errorMessagesMax) this.counts.errorMessages.push(message);
   }
 }
+
+/** Builds a record with a value for each of the `keys`. */
+export const recordOf = <Key extends string, Value>(keys: readonly Key[], make: (key: Key) => Value) =>
+  Object.fromEntries(keys.map((key) => [key, make(key)])) as Record<Key, Value>;

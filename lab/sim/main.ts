@@ -28,25 +28,7 @@ export interface SeedFailure {
   readonly history: string;
 }
 
-export interface SimReport {
-  readonly histories: number;
-  readonly virtualHours: number;
-  readonly steps: number;
-  readonly operations: number;
-  readonly orders: number;
-  readonly longestGapMs: number;
-  /** The number of seeds that were run twice to check determinism. Both runs must give the same trace hash. */
-  readonly replayed: number;
-  readonly failures: readonly SeedFailure[];
-  /** For each kind of injected fault and each situation that the simulation should cover, how often it occurred. */
-  readonly situations: Readonly<Record<string, number>>;
-  /**
-   * The faults and situations that should be covered but never occurred. If many runs were simulated with faults, any
-   * entry here is a failure.
-   */
-  readonly missing: readonly string[];
-  readonly realSeconds: number;
-}
+export type SimReport = Awaited<ReturnType<typeof simulate>>;
 
 /**
  * With at least this many runs that inject faults, every fault and situation in the coverage list must occur at least
@@ -94,16 +76,14 @@ function saveHistory(
 }
 
 /** Run all histories. `onFailure` is called for each failure as it occurs. */
-export async function simulate(
-  options: SimulateOptions,
-  onFailure: (failure: SeedFailure) => void,
-): Promise<SimReport> {
+export async function simulate(options: SimulateOptions, onFailure: (failure: SeedFailure) => void) {
   const began = performance.now();
   const endsAt = options.minutes === undefined ? Number.POSITIVE_INFINITY : began + options.minutes * 60_000;
   const coverage = new Coverage("market");
   const failures: SeedFailure[] = [];
   /** The result of each seed: its trace hash, or the error. */
   const outcomes = new Map<number, string>();
+  /** `replayed` counts the seeds that were run twice to check determinism. Both runs must give the same trace hash. */
   const sums = { steps: 0, operations: 0, orders: 0, longestGapMs: 0, replayed: 0 };
   let directory: string | undefined;
   const fail = (seed: number, message: string, history: string): void => {
@@ -147,7 +127,12 @@ export async function simulate(
     virtualHours: (histories * options.seconds) / 3_600,
     ...sums,
     failures,
+    /** For each kind of injected fault and each situation that the simulation should cover, how often it occurred. */
     situations: Object.fromEntries(coverage.counts),
+    /**
+     * The faults and situations that should be covered but never occurred. If many runs were simulated with faults, any
+     * entry here is a failure.
+     */
     missing: options.faults && histories >= historiesForFullCoverage ? coverage.unreachedSituations : [],
     realSeconds: (performance.now() - began) / 1_000,
   };

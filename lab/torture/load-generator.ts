@@ -13,7 +13,7 @@ import { monotonicNs } from "../../src/client/clock.ts";
 import { present } from "../../src/lib/assert.ts";
 import { integerBetween, pick, type Random, seededRandom } from "../../src/lib/random.ts";
 import { ClientGroup } from "../shopper/client-group.ts";
-import { Pacer } from "../shopper/pacer.ts";
+import { createPacer } from "../shopper/pacer.ts";
 import type { Endpoint, OperationRecorder, PlacedOrder } from "./operation-recorder.ts";
 import { startPipelinedReader } from "./pipelined-reader.ts";
 import { hotItems, itemNames, topicOf, topics } from "./test-market.ts";
@@ -85,7 +85,7 @@ export function startLoad(recorder: OperationRecorder, options: LoadOptions) {
     perSecond: number | undefined,
     step: (loadClient: LoadClient) => Promise<void>,
   ): void {
-    const pacer = perSecond === undefined ? undefined : new Pacer(perSecond, monotonicNs);
+    const pacer = perSecond === undefined ? undefined : createPacer(perSecond, monotonicNs);
     endpoints.forEach((endpoint, i) => {
       for (let n = 0; n < count; n++) {
         const client = kind * clientIdsPerKind + n * endpoints.length + i;

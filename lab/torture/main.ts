@@ -4,9 +4,9 @@ import { join, resolve } from "node:path";
 import { Market } from "../harness/market.ts";
 import type { InjectedFault } from "./fault-injector.ts";
 import type { FaultKind } from "./fault-kinds.ts";
-import { Nemesis } from "./nemesis.ts";
-import { type RecordedRun, runRecordedLoad } from "./recorded-run.ts";
-import { countEvents, distinctWarnings, type TortureReport, type WriteGapStats } from "./report.ts";
+import { createNemesis } from "./nemesis.ts";
+import { runRecordedLoad } from "./recorded-run.ts";
+import { countEvents, distinctWarnings } from "./report.ts";
 import { ResizableDisk, whyCannotMount } from "./resizable-disk.ts";
 import { type ClusterShape, hasTarget } from "./schedule.ts";
 import { whyCannotInjectSyncFaults } from "./sync-faults.ts";
@@ -54,7 +54,8 @@ function countByFaultKind(of: readonly { readonly kind: FaultKind }[]): Partial<
   return counts;
 }
 
-function writeGapsAfterFaults(faults: readonly InjectedFault[], answered: readonly number[]): WriteGapStats {
+/** Distribution of write gaps in milliseconds: how long no client got an answer to an order. */
+function writeGapsAfterFaults(faults: readonly InjectedFault[], answered: readonly number[]) {
   const gaps = faults.map(({ from, to }) => longestGapMs(answered, from, to + gapAttributionWindowNs));
   return {
     count: gaps.length,
@@ -97,48 +98,12 @@ function clientCountsPerFrontend({ clients, frontends }: TortureOptions) {
   return { crossReaders, readers, writers: Math.max(1, each - crossReaders - readers) };
 }
 
-/** Computes the report's statistics from the injected faults and the recorded run. */
-function reportStatistics(
-  { rounds, injected, skipped }: Nemesis,
-  { seconds, recorder, load, directReads, judged, undecided, events }: RecordedRun,
-) {
-  const answered = recorder.writeAnswerTimesNs;
-  const leaderFaults = injected.filter(({ leader }) => leader);
-  return {
-    seconds: Math.round(seconds * 10) / 10,
-    rounds,
-    passedOver: countByFaultKind(skipped),
-    happened: countEvents(events),
-    operations: {
-      judged: judged.operations,
-      undecidedItems: undecided,
-      ordersPlaced: recorder.placedOrderNumbers.length,
-      ordersRefused: recorder.refused,
-      ordersCancelled: recorder.cancelled,
-      ordersUnknown: judged.unknown,
-      reads: recorder.readCounts.read,
-      directReads,
-      lists: recorder.readCounts.list,
-      queries: recorder.readCounts.query,
-      deliveries: load.counts.crossReads,
-      ordersResent: recorder.resent,
-    },
-    leaderGaps: writeGapsAfterFaults(leaderFaults, answered),
-    longestGapMs: longestGapMs(answered),
-    warnings: distinctWarnings(events),
-  };
-}
-
 /**
  * Runs the torture test on a temporary market, and resolves to its report. The data directory and the history are kept
  * if there are anomalies. Rejects if none of the requested faults can be injected on this machine, or if the market
  * does not start.
  */
-export async function torture(
-  options: TortureOptions,
-  print: (line: string) => void,
-  signal: AbortSignal,
-): Promise<TortureReport> {
+export async function torture(options: TortureOptions, print: (line: string) => void, signal: AbortSignal) {
   const whyNot = (kind: FaultKind): string | false =>
     hasTarget(kind, options)
       ? (unavailableReasonByFault[kind] ?? false)
@@ -175,7 +140,7 @@ export async function torture(
     market = tortured;
     if (kinds.includes("full-disk")) await moveReplicasToOwnDisks(tortured, disks);
     print(`seed ${seed}, market at ${tortured.url}, data in ${tortured.data}`);
-    const nemesis = new Nemesis({ ...options, kinds }, print);
+    const nemesis = createNemesis({ ...options, kinds }, print);
     const history = record === undefined ? tortured.file("history.jsonl") : resolve(record);
     keep = true;
     const run = await runRecordedLoad(
@@ -195,18 +160,57 @@ export async function torture(
       },
       async (running) => await nemesis.run(tortured, running, signal),
     );
-    const none = Object.fromEntries(kinds.map((kind) => [kind, 0]));
+    const { recorder, judged, events } = run;
+    const answered = recorder.writeAnswerTimesNs;
+    const none: Partial<Record<FaultKind, number>> = Object.fromEntries(kinds.map((kind) => [kind, 0]));
     const anomalies = [...nemesis.anomalies, ...run.anomalies];
     keep = anomalies.length > 0;
     return {
-      ...reportStatistics(nemesis, run),
+      /** The time from the first fault to the end of the last one. */
+      seconds: Math.round(run.seconds * 10) / 10,
+      rounds: nemesis.rounds,
+      /** How many faults of each kind were skipped because no suitable process was available when they were due. */
+      passedOver: countByFaultKind(nemesis.skipped),
+      /**
+       * How often each notable event occurred, such as an election or a snapshot transfer, keyed by its label in the
+       * report.
+       */
+      happened: countEvents(events),
+      operations: {
+        judged: judged.operations,
+        /** Items for which the linearizability search reached its limit. The position-based checker still verified them. */
+        undecidedItems: run.undecided,
+        ordersPlaced: recorder.placedOrderNumbers.length,
+        ordersRefused: recorder.refused,
+        ordersCancelled: recorder.cancelled,
+        ordersUnknown: judged.unknown,
+        reads: recorder.readCounts.read,
+        directReads: run.directReads,
+        lists: recorder.readCounts.list,
+        queries: recorder.readCounts.query,
+        deliveries: run.load.counts.crossReads,
+        ordersResent: recorder.resent,
+      },
+      /** The distribution of the longest pause in answered orders after each fault that hit the leader. */
+      leaderGaps: writeGapsAfterFaults(
+        nemesis.injected.filter(({ leader }) => leader),
+        answered,
+      ),
+      longestGapMs: longestGapMs(answered),
+      warnings: distinctWarnings(events),
       seed,
       shape,
+      /** Where the replicas' files were stored. */
       disks: disks.size > 0 ? "in memory, one for each replica" : "the machine's",
+      /** How often each kind of fault was injected; 0 for requested kinds that found no target. */
       faults: { ...none, ...countByFaultKind(nemesis.injected) },
+      /** The requested faults that cannot be injected on this machine or market, with the reason. */
       notRun,
+      /** A description of each violation that the run found. */
       anomalies,
+      /** Path of the history, if it was kept. */
       ...(keep || record !== undefined ? { history } : {}),
+      /** Path of the data directory, if it was kept. */
       ...(keep ? { data: tortured.data } : {}),
     };
   } finally {
@@ -216,3 +220,5 @@ export async function torture(
     if (!keep) rmSync(directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
   }
 }
+
+export type TortureReport = Awaited<ReturnType<typeof torture>>;

@@ -19,55 +19,58 @@ export interface NemesisOptions extends ClusterShape {
   readonly seconds: number;
 }
 
-export class Nemesis {
-  rounds = 0;
-  readonly injected: InjectedFault[] = [];
-  readonly skipped: SkippedFault[] = [];
+export function createNemesis(options: NemesisOptions, print: (line: string) => void) {
+  let rounds = 0;
+  const injected: InjectedFault[] = [];
+  const skipped: SkippedFault[] = [];
   /** Describes the market's failure to recover, if that ended the run early; otherwise empty. */
-  readonly anomalies: string[] = [];
-  readonly #options: NemesisOptions;
-  readonly #print: (line: string) => void;
+  const anomalies: string[] = [];
 
-  constructor(options: NemesisOptions, print: (line: string) => void) {
-    this.#options = options;
-    this.#print = print;
-  }
+  return {
+    anomalies,
+    skipped,
+    injected,
+    get rounds() {
+      return rounds;
+    },
 
-  /**
-   * Injects rounds of faults until the configured time is up. Aborting `signal` ends the run after the current round.
-   */
-  async run(market: Market, { load, injector }: RunContext, signal: AbortSignal): Promise<void> {
-    const { seed, kinds, seconds } = this.#options;
-    const began = performance.now();
-    const strike = async (fault: PlannedFault): Promise<void> => {
-      await sleep(fault.afterMs);
-      const outcome = await injector.inject(fault);
-      const at = `${((performance.now() - began) / 1_000).toFixed(1).padStart(7)} s  `;
-      if ("why" in outcome) {
-        this.skipped.push(outcome);
-        this.#print(`${at}skipped: ${outcome.kind}, ${outcome.why}`);
-      } else {
-        this.injected.push(outcome);
-        this.#print(`${at}${outcome.description}`);
-      }
-    };
-    for (const round of generateFaultRounds(seed, kinds, this.#options)) {
-      if (performance.now() - began > seconds * 1_000 || signal.aborted) break;
-      this.rounds++;
-      // Wait for all of the round's faults even if one throws, so that each of them is undone.
-      const ended = await Promise.allSettled(round.faults.map(strike));
-      const failed = ended.find((end) => end.status === "rejected");
-      if (failed !== undefined) throw failed.reason;
-      if (round.waitsForRecovery) {
-        const why = await waitForHealthOrExplain(market);
-        if (why !== undefined) {
-          this.anomalies.push(`P6 ${why}, after ${round.faults.map(({ kind }) => kind).join(", ")}`);
-          break;
+    /**
+     * Injects rounds of faults until the configured time is up. Aborting `signal` ends the run after the current round.
+     */
+    async run(market: Market, { load, injector }: RunContext, signal: AbortSignal): Promise<void> {
+      const { seed, kinds, seconds } = options;
+      const began = performance.now();
+      const strike = async (fault: PlannedFault): Promise<void> => {
+        await sleep(fault.afterMs);
+        const outcome = await injector.inject(fault);
+        const at = `${((performance.now() - began) / 1_000).toFixed(1).padStart(7)} s  `;
+        if ("why" in outcome) {
+          skipped.push(outcome);
+          print(`${at}skipped: ${outcome.kind}, ${outcome.why}`);
+        } else {
+          injected.push(outcome);
+          print(`${at}${outcome.description}`);
         }
-        injector.markAllHealthy();
-        await load.waitForOrders(ordersBetweenRounds, ordersTimeoutMs);
+      };
+      for (const round of generateFaultRounds(seed, kinds, options)) {
+        if (performance.now() - began > seconds * 1_000 || signal.aborted) break;
+        rounds++;
+        // Wait for all of the round's faults even if one throws, so that each of them is undone.
+        const ended = await Promise.allSettled(round.faults.map(strike));
+        const failed = ended.find((end) => end.status === "rejected");
+        if (failed !== undefined) throw failed.reason;
+        if (round.waitsForRecovery) {
+          const why = await waitForHealthOrExplain(market);
+          if (why !== undefined) {
+            anomalies.push(`P6 ${why}, after ${round.faults.map(({ kind }) => kind).join(", ")}`);
+            break;
+          }
+          injector.markAllHealthy();
+          await load.waitForOrders(ordersBetweenRounds, ordersTimeoutMs);
+        }
+        await sleep(round.restMs);
       }
-      await sleep(round.restMs);
-    }
-  }
+    },
+  };
 }
+export type Nemesis = ReturnType<typeof createNemesis>;

@@ -1,6 +1,5 @@
 import { monotonicNs } from "../../src/client/clock.ts";
 import { within } from "../../src/lib/waiting.ts";
-import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 import { formatVerdict, type VerifyOptions, verifyHistory } from "../check/main.ts";
 import type { Market } from "../harness/market.ts";
 import { type DirectReaderOptions, startDirectReaders } from "./direct-readers.ts";
@@ -34,24 +33,7 @@ export interface RunContext {
   readonly injector: FaultInjector;
 }
 
-export interface RecordedRun {
-  readonly recorder: OperationRecorder;
-  readonly load: LoadGenerator;
-  /** The time from the first order until the last fault was over. */
-  readonly seconds: number;
-  readonly directReads: number;
-  /** How many operations the checked history has, and how many of its orders have an unknown outcome. */
-  readonly judged: { readonly operations: number; readonly unknown: number };
-  /**
-   * The items that the linearizability checker could not decide within its search limit. Only the checker that compares
-   * log positions has verified them.
-   */
-  readonly undecided: readonly string[];
-  /** The events that the market's processes reported during the run. */
-  readonly events: readonly TimelineEvent[];
-  /** A description of each violation that the run found. */
-  readonly anomalies: readonly string[];
-}
+export type RecordedRun = Awaited<ReturnType<typeof runRecordedLoad>>;
 
 /**
  * Runs recorded load on `market` while `breakMarket` injects faults, and then checks the history and the replicas. A
@@ -61,8 +43,9 @@ export async function runRecordedLoad(
   market: Market,
   options: RecordedRunOptions,
   breakMarket: (running: RunContext) => Promise<void>,
-): Promise<RecordedRun> {
+) {
   const { history, directReaders, tools, print = () => undefined } = options;
+  /** A description of each violation that the run found. */
   const anomalies: string[] = [];
   const { processes, resource } = await market.untilHealthy();
   const timeline = await market.watch();
@@ -86,6 +69,7 @@ export async function runRecordedLoad(
     });
   const injector = createFaultInjector(market, tools);
   const began = monotonicNs();
+  /** The time from the first order until the last fault was over. */
   let seconds = 0;
   try {
     await load.waitForOrders(1);
@@ -115,6 +99,7 @@ export async function runRecordedLoad(
   print("checking the recorded history and the replicas' states");
   const { errors, errorsTotal } = recorder;
   if (errorsTotal > 0) anomalies.push(`P6 ${errorsTotal} errors visible to clients: ${errors.join("; ")}`);
+  /** The events that the market's processes reported during the run. */
   const events = timeline.events.slice(firstEvent);
   anomalies.push(...(await market.findUnexpectedExits(timeline.events)));
   const verdict = await verifyHistory(history, { smallest: true, ...options.verify });
@@ -123,8 +108,13 @@ export async function runRecordedLoad(
   }
   const differences = await market.findReplicaDifferences("--deep");
   if (differences !== "") anomalies.push(`P5 ${differences}`);
+  /** How many operations the checked history has, and how many of its orders have an unknown outcome. */
   const judged = verdict.kind === "unreadable" ? { operations: 0, unknown: 0 } : verdict;
   const items = (verdict.kind !== "unreadable" && verdict.linearizable?.items) || [];
+  /**
+   * The items that the linearizability checker could not decide within its search limit. Only the checker that compares
+   * log positions has verified them.
+   */
   const undecided = items.filter(({ kind }) => kind === "undecided").map(({ item }) => item);
   return { recorder, load, seconds, directReads, judged, undecided, events, anomalies };
 }

@@ -1,60 +1,6 @@
 /** The report of `torture`, as text and as JSON. */
 import type { TimelineEvent } from "../../src/protocol/timeline.ts";
-import type { FaultKind } from "./fault-kinds.ts";
-
-/** Distribution of write gaps in milliseconds: how long no client got an answer to an order. */
-export interface WriteGapStats {
-  readonly count: number;
-  readonly p50: number;
-  readonly p99: number;
-  readonly max: number;
-}
-
-export interface TortureReport {
-  readonly seed: number;
-  /** The time from the first fault to the end of the last one. */
-  readonly seconds: number;
-  readonly shape: { readonly orders: number; readonly frontends: number; readonly catalogs: number };
-  /** Where the replicas' files were stored. */
-  readonly disks: "in memory, one for each replica" | "the machine's";
-  readonly rounds: number;
-  /** How often each kind of fault was injected; 0 for requested kinds that found no target. */
-  readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
-  /** How many faults of each kind were skipped because no suitable process was available when they were due. */
-  readonly passedOver: Readonly<Partial<Record<FaultKind, number>>>;
-  /** The requested faults that cannot be injected on this machine or market, with the reason. */
-  readonly notRun: readonly { readonly kind: FaultKind; readonly why: string }[];
-  /**
-   * How often each notable event occurred, such as an election or a snapshot transfer, keyed by its label in the
-   * report.
-   */
-  readonly happened: Readonly<Record<string, number>>;
-  readonly operations: {
-    readonly judged: number;
-    /** Items for which the linearizability search reached its limit. The position-based checker still verified them. */
-    readonly undecidedItems: readonly string[];
-    readonly ordersPlaced: number;
-    readonly ordersRefused: number;
-    readonly ordersCancelled: number;
-    readonly ordersUnknown: number;
-    readonly reads: number;
-    readonly directReads: number;
-    readonly lists: number;
-    readonly queries: number;
-    readonly deliveries: number;
-    readonly ordersResent: number;
-  };
-  /** The distribution of the longest pause in answered orders after each fault that hit the leader. */
-  readonly leaderGaps: WriteGapStats;
-  readonly longestGapMs: number;
-  readonly warnings: readonly string[];
-  /** A description of each violation that the run found. */
-  readonly anomalies: readonly string[];
-  /** Path of the history, if it was kept. */
-  readonly history?: string;
-  /** Path of the data directory, if it was kept. */
-  readonly data?: string;
-}
+import type { TortureReport } from "./main.ts";
 
 const roundToTenth = (ms: number): number => Math.round(ms * 10) / 10;
 

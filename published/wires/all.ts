@@ -3,13 +3,13 @@ import type { ServiceAddress } from "../../src/lib/net/address.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import { MarketItems } from "../protocol/market-items.ts";
-import { type CourseItem, type CourseOrder, itemSchema, orderSchema } from "../protocol/messages.ts";
+import { itemSchema, orderSchema } from "../protocol/messages.ts";
 import { asterix, stock } from "./asterix.ts";
-import { createFileCodec, type FileCodec } from "./codec/file-codec.ts";
-import { createHttpCodec, type HttpCodec } from "./codec/http-codec.ts";
+import { createFileCodec } from "./codec/file-codec.ts";
+import { createHttpCodec } from "./codec/http-codec.ts";
 import { type WireContext, wireNotation } from "./codec/placeholders.ts";
-import { createPyroCodec, type PyroCodec } from "./codec/pyro-codec.ts";
-import { byRole, type FileLayout, type Role, type Wire } from "./codec/wire.ts";
+import { createPyroCodec } from "./codec/pyro-codec.ts";
+import { byRole, type FileLayout, type Wire } from "./codec/wire.ts";
 import { flask } from "./flask.ts";
 import { pygmy } from "./pygmy.ts";
 import { toystore } from "./toystore.ts";
@@ -31,18 +31,7 @@ const redisEntry: FileLayout = {
   record: { data: { ...stock.data, topic: "{topic?}", volume: "{volume?}" } },
 };
 
-export interface Codecs {
-  readonly wire: Wire;
-  readonly items: MarketItems;
-  /** The codec for all routes of the front-end, including those for clients. */
-  readonly clients: HttpCodec;
-  /** The codecs for the requests that each tier receives from other tiers. */
-  readonly http: Readonly<Record<Role, HttpCodec>>;
-  readonly pyro: Readonly<Record<Role, PyroCodec | undefined>>;
-  readonly redisEntry: FileCodec<CourseItem>;
-  readonly orderFile: FileCodec<CourseOrder>;
-  readonly catalogFile: FileCodec<CourseItem>;
-}
+export type Codecs = ReturnType<typeof createCodecs>;
 
 /** A reader of files needs only the id in `self`, and no `orders`. `wire` replaces that of the documents. */
 export function createCodecs(
@@ -51,13 +40,15 @@ export function createCodecs(
   self: WireContext["self"],
   orders: readonly ServiceAddress[] = [],
   wire: Wire = wires[protocol],
-): Codecs {
+) {
   const items = new MarketItems(market.items);
   const notation = wireNotation({ wire, items, currency: market.currency, self, orders });
   return {
     wire,
     items,
+    /** The codec for all routes of the front-end, including those for clients. */
     clients: createHttpCodec([...wire.clients, ...wire.frontend], notation, wire.hasCompactJson),
+    /** The codecs for the requests that each tier receives from other tiers. */
     http: byRole((role) => createHttpCodec(wire[role], notation, wire.hasCompactJson)),
     pyro: byRole((role) => wire.pyro?.[role] && createPyroCodec(wire.pyro[role], notation)),
     redisEntry: createFileCodec(redisEntry, itemSchema, notation, self.id),

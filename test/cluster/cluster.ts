@@ -5,7 +5,7 @@
 
 import type { SimulatedSystem } from "../../lab/sim/faults/nemesis.ts";
 import type { Machine } from "../../lab/sim/machines/machine.ts";
-import { Channel, Network } from "../../lab/sim/machines/network.ts";
+import { type Channel, Network, openChannel } from "../../lab/sim/machines/network.ts";
 import { Schedule } from "../../lab/sim/machines/schedule.ts";
 import type { Coverage } from "../../lab/sim/world/coverage.ts";
 import { type ReplicaId, replicaId } from "../../src/lib/units.ts";
@@ -98,7 +98,7 @@ export class LogCluster implements SimulatedSystem {
     }
     this.machines = [...this.replicas, ...this.holders].map(({ machine }) => machine);
     this.#channels = this.replicas.map((from) =>
-      this.replicas.map((to) => new Channel(from.machine, to.machine)),
+      this.replicas.map((to) => openChannel(from.machine, to.machine)),
     );
     this.invariants = new Invariants(this.replicas, this.holders, bootstrapMembership(this.bootstrapIds));
   }

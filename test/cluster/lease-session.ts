@@ -3,7 +3,7 @@
  * connection, which delivers messages in order. A network partition only delays messages. They are lost only if the
  * connection is reset, or either side crashes.
  */
-import { Channel } from "../../lab/sim/machines/network.ts";
+import { type Channel, openChannel } from "../../lab/sim/machines/network.ts";
 import type { FrontendId } from "../../src/lib/units.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { SimLeaseHolder } from "./lease-holder.ts";
@@ -44,8 +44,8 @@ export class LeaseSession {
     this.frontend = holder.frontend;
     this.replica = replica;
     this.#incarnation = replica.incarnation;
-    this.#toLeader = new Channel(holder.machine, replica.machine);
-    this.#toHolder = new Channel(replica.machine, holder.machine);
+    this.#toLeader = openChannel(holder.machine, replica.machine);
+    this.#toHolder = openChannel(replica.machine, holder.machine);
   }
 
   /** Sends a message to the leader, which runs `act` when it arrives. */

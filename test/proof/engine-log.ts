@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Market } from "../../lab/harness/market.ts";
 import { allFaultKinds, type FaultKind } from "../../lab/torture/fault-kinds.ts";
-import { Nemesis } from "../../lab/torture/nemesis.ts";
+import { createNemesis } from "../../lab/torture/nemesis.ts";
 import { runRecordedLoad } from "../../lab/torture/recorded-run.ts";
 import { longestGapMs } from "../../lab/torture/write-gaps.ts";
 import { monotonicNs } from "../../src/client/clock.ts";
@@ -127,7 +127,7 @@ export async function proveEngineLog(
 ): Promise<void> {
   const shape = { orders: 3, frontends: 2, catalogs: 2 };
   const print = (line: string): void => console.error(line);
-  const nemesis = new Nemesis({ ...shape, kinds: applicableFaultKinds, seconds, seed }, print);
+  const nemesis = createNemesis({ ...shape, kinds: applicableFaultKinds, seconds, seed }, print);
   const ending = new AbortController();
   const struck: InjectedFault[] = [];
   const strikeServers = async (): Promise<void> => {

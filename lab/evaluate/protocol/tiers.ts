@@ -1,6 +1,8 @@
 /** Pygmy's measurements (sections 4.2 and 4.3 of its report), on its own protocol and on Bazaar. */
+
+import { recordOf } from "../../shopper/tally.ts";
 import { formatNumber, msBars } from "../charts.ts";
-import { cacheVariants, type EvaluationOptions, recordOf } from "../experiment-market.ts";
+import { cacheVariants, type EvaluationOptions } from "../experiment-market.ts";
 import { publishedPygmyTimes } from "../published.ts";
 import type { ReportSection } from "../report.ts";
 import { averageLast, operationNames, readKinds, type TierResult, tierFigure } from "../tier-times.ts";

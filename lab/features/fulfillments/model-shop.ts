@@ -72,92 +72,36 @@ function refundReturn(
   order.till.refundUnits({ ...refund, lines: isDefault ? back.lines.map(({ line }) => line) : undefined });
 }
 
-export class ShopModel {
-  readonly shelf = new Shelf();
-  readonly orders = new Map<number, Order>();
+export function createShopModel() {
+  const shelf = new Shelf();
+  const orders = new Map<number, Order>();
   /** For each unpaid hold, the order that it will become. Keyed by the hold's id. */
-  readonly holds = new Map<string, Order>();
+  const holds = new Map<string, Order>();
   /**
    * The customers on the waiting list for the item "badge", longest-waiting first. This map and `offers` are keyed by
    * the id of the waiting-list entry.
    */
-  readonly waitingCustomers = new Map<string, string>();
-  readonly offers = new Map<string, { readonly customer: string; readonly piece: Piece }>();
-  readonly importedParcels: ParcelRow[] = [];
-  readonly revisions = new Map<number, number>();
+  const waitingCustomers = new Map<string, string>();
+  const offers = new Map<string, { readonly customer: string; readonly piece: Piece }>();
+  const importedParcels: ParcelRow[] = [];
+  const revisions = new Map<number, number>();
 
-  revisionOf(number: number): number {
-    return this.revisions.get(number) ?? 0;
+  function revisionOf(number: number): number {
+    return revisions.get(number) ?? 0;
   }
 
-  #countChange(number: number): void {
-    this.revisions.set(number, this.revisionOf(number) + 1);
+  function countChange(number: number): void {
+    revisions.set(number, revisionOf(number) + 1);
   }
 
-  /**
-   * Checks the market's answer to an action, and applies it to the model. `answer` is the reply's data, or the reason
-   * of a refusal.
-   */
-  applyAnswer(action: Action, answer: ReplyData | string): void {
-    const isStale = "ifRevision" in action && action.ifRevision !== this.revisionOf(action.number);
-    assertMatchesModel(`the precondition of ${JSON.stringify(action)}`, answer === "order-changed", isStale);
-    if (isStale) return;
-    const effect = "number" in action ? this.#planOrderAction(action) : this.#planShopAction(action);
-    if (typeof answer === "string") {
-      // The model does not know the market's maximum quantities, which vary between runs. Other checkers verify that
-      // kind of refusal.
-      const isRight =
-        effect === undefined ||
-        answer === "max-quantity-exceeded" ||
-        // A delayed copy of a delivery's request can lock the items in a later round.
-        (answer === "import-in-progress" && ["count", "deliver"].includes(action.kind));
-      assert(isRight, () => `refused as ${answer}, though possible: ${JSON.stringify(action)}`);
-      return;
-    }
-    assert(effect !== undefined, () => `accepted, though impossible: ${JSON.stringify(action)}`);
-    effect(answer);
-    // A patch that changes nothing need not count.
-    if (
-      "number" in action &&
-      (action.kind !== "edit" || (answer.revision ?? 0) > this.revisionOf(action.number))
-    )
-      this.#countChange(action.number);
-    this.shelf.reconcileLocations();
-    this.#makeOffers();
-    if (!["hold", "count", "wait", "deliver"].includes(action.kind)) this.checkOrder(answer);
-  }
-
-  canImport(row: ParcelRow): boolean {
-    return this.#planImportRow(row) !== undefined;
-  }
-
-  /**
-   * Checks the market's summary of an imported file of shipped parcels, and applies the file's new rows to the model.
-   * Each row must be shipped exactly once, however often it is sent. The market may report a new row as unchanged,
-   * because an interrupted earlier attempt may have shipped it already.
-   */
-  applyImportSummary(rows: readonly ParcelRow[], { shipped, unchanged, problems }: ImportSummary): void {
-    const added = rows.filter((row) => !this.importedParcels.includes(row));
-    assertMatchesModel(
-      "the imported parcels and their problems",
-      [shipped + unchanged, problems],
-      [rows.length, []],
-    );
-    assert(shipped <= added.length, () => `an import shipped a parcel again: ${JSON.stringify(rows)}`);
-    for (const row of added) present(this.#planImportRow(row), "a parcel that can leave")();
-    for (const { number } of added) this.#countChange(number);
-    this.importedParcels.push(...added);
-    this.shelf.reconcileLocations();
-  }
-
-  checkOrder({
+  function checkOrder({
     number,
     totalMinor,
     grandTotalMinor = totalMinor,
     refundedMinor = 0,
     ...shown
   }: ReplyData): void {
-    const order = present(this.orders.get(number), `order ${number} in the shop`);
+    const order = present(orders.get(number), `order ${number} in the shop`);
     assertMatchesModel(`the payment of order ${number}`, grandTotalMinor, basketGrandTotal(order.basket));
     assertMatchesModel(`the cash of order ${number}`, grandTotalMinor - refundedMinor, order.balanceMinor);
     checkRefunds(order, { ...shown, number, totalMinor });
@@ -180,11 +124,11 @@ export class ShopModel {
     );
   }
 
-  checkStock(name: ShopItemName, shown: ReplyStock, location?: string): void {
+  function checkStock(name: ShopItemName, shown: ReplyStock, location?: string): void {
     const { quantity, held = 0, committed = 0, onHand } = shown;
-    const count = (state?: Piece["state"]): number => this.shelf.findPieces(name, location, state).length;
+    const count = (state?: Piece["state"]): number => shelf.findPieces(name, location, state).length;
     const what = `the shelf of ${name} at ${location ?? "all locations"}`;
-    const lying = this.shelf.onHand(name, location);
+    const lying = shelf.onHand(name, location);
     // The model assigns a sold unit to the location where it was sold, but the API counts it at the location where it
     // physically is. If the two counts differ for this location, compare only the free units and the totals.
     if (location !== undefined && lying !== count())
@@ -203,49 +147,10 @@ export class ShopModel {
         onHand: shopItems[name].isHandedOver ? undefined : lying,
       },
     );
-    for (const place of shown.locations ?? []) this.checkStock(name, place, place.name);
+    for (const place of shown.locations ?? []) checkStock(name, place, place.name);
   }
 
-  checkOrderList(fulfillment: string, shown: readonly ReplyData[]): void {
-    assertMatchesModel(
-      `the ${fulfillment} orders`,
-      shown.map(({ number }) => number).sort((a, b) => a - b),
-      [...this.orders]
-        .filter(([, order]) => order.fulfillmentStatus === fulfillment)
-        .map(([number]) => number),
-    );
-  }
-
-  /**
-   * Compares the sales report's cash and taxes with the model. The report also includes other simulated shoppers, whom
-   * the model does not track. They pay and are refunded plain list prices, so their cash equals their revenue and can
-   * be subtracted.
-   */
-  checkReport({ netMinor, revenueMinor, taxes }: ReportTotal): void {
-    const orders = [...this.orders.values()];
-    const ofOthers = revenueMinor - sum(orders.map((order) => order.revenueMinor));
-    assertMatchesModel(
-      "the cash balance",
-      netMinor - ofOthers,
-      sum(orders.map(({ balanceMinor }) => balanceMinor)),
-    );
-    const booked = {
-      collectedMinor: orders.flatMap(({ basket }) => receiptOf(basket).taxes),
-      refundedMinor: orders
-        .flatMap(({ till }) => till.standingRefunds)
-        .flatMap(({ breakdown }) => present(breakdown, "a breakdown").taxes),
-    };
-    const names = new Set(booked.collectedMinor.map(nameOfTax));
-    for (const field of ["collectedMinor", "refundedMinor"] as const)
-      assertMatchesModel(
-        `${field} of each tax`,
-        Object.fromEntries(taxes.map((tax) => [nameOfTax(tax), tax[field]])),
-        Object.fromEntries(Array.from(names, (name) => [name, amountOfTax(name, booked[field])])),
-      );
-  }
-
-  #planShopAction(action: Exclude<Action, OrderAction>): ModelUpdate {
-    const { shelf, holds } = this;
+  function planShopAction(action: Exclude<Action, OrderAction>): ModelUpdate {
     if (action.kind === "count") {
       const { name, location, onHand } = action;
       const reserved = shelf.onHand(name, location) - shelf.findPieces(name, location, "free").length;
@@ -253,7 +158,7 @@ export class ShopModel {
     }
     if (action.kind === "pay")
       return ({ number }) => {
-        this.#sell(number, present(holds.get(action.hold), "a paid hold"));
+        sell(number, present(holds.get(action.hold), "a paid hold"));
         holds.delete(action.hold);
       };
     if (action.kind === "deliver")
@@ -261,32 +166,31 @@ export class ShopModel {
     if (action.kind === "wait")
       return shelf.hasEnoughFor([badgeLine])
         ? undefined
-        : ({ id }) => this.waitingCustomers.set(id, action.customer);
-    if (!shelf.hasEnoughFor(action.basket.lines) || !this.#isWithinLimits(action.basket)) return undefined;
-    if (action.kind === "hold")
-      return (shown) => holds.set(shown.id, this.#reserveOrder(action.basket, shown));
-    return (shown) => this.#sell(shown.number, this.#reserveOrder(action.basket, shown));
+        : ({ id }) => waitingCustomers.set(id, action.customer);
+    if (!shelf.hasEnoughFor(action.basket.lines) || !isWithinLimits(action.basket)) return undefined;
+    if (action.kind === "hold") return (shown) => holds.set(shown.id, reserveOrder(action.basket, shown));
+    return (shown) => sell(shown.number, reserveOrder(action.basket, shown));
   }
 
-  #planOrderAction(action: OrderAction): ModelUpdate {
-    const order = present(this.orders.get(action.number), "a changed order");
+  function planOrderAction(action: OrderAction): ModelUpdate {
+    const order = present(orders.get(action.number), "a changed order");
     if (order.isCancelled && !["edit", "refund", "correct"].includes(action.kind)) return undefined;
     switch (action.kind) {
       case "ship":
-        return this.#planShipment(order, action);
+        return planShipment(order, action);
       case "track":
         if (!order.units.some(({ parcel }) => parcel === action.id)) return undefined;
         return () => {
           present(order.parcels[action.id - 1], "a parcel").tracking = action.tracking ?? undefined;
         };
       case "undo":
-        return this.#planUndoShipment(order, action.id);
+        return planUndoShipment(order, action.id);
       case "return":
-        return this.#planReturn(order, action.back, action.mark);
+        return planReturn(order, action.back, action.mark);
       case "exchange":
-        return this.#planExchange(order, action);
+        return planExchange(order, action);
       case "cancel":
-        return this.#planCancellation(order, action.mark);
+        return planCancellation(order, action.mark);
       case "refund":
         if (action.refundMinor > order.balanceMinor) return undefined;
         return () =>
@@ -313,8 +217,8 @@ export class ShopModel {
    * Whether the customer stays within each item's purchase limit after buying this basket. The limit counts the
    * physical units in the customer's holds and orders, whether they were bought singly or in bundles.
    */
-  #isWithinLimits({ customer, lines }: Basket, returned: readonly Unit[] = []): boolean {
-    const owned = [...this.orders.values(), ...this.holds.values()]
+  function isWithinLimits({ customer, lines }: Basket, returned: readonly Unit[] = []): boolean {
+    const owned = [...orders.values(), ...holds.values()]
       .filter(({ basket }) => basket.customer === customer)
       .flatMap((order) => piecesOfUnits(order.keptUnits().filter((unit) => !returned.includes(unit))));
     return [...Map.groupBy(lines, (line) => stockUsedPerUnit(line.name).name)].every(([name, same]) => {
@@ -324,60 +228,58 @@ export class ShopModel {
     });
   }
 
-  #makeOffers(): void {
-    for (const [id, customer] of this.waitingCustomers) {
-      const [piece] = this.shelf.findPieces(badgeLine.name, undefined, "free");
+  function makeOffers(): void {
+    for (const [id, customer] of waitingCustomers) {
+      const [piece] = shelf.findPieces(badgeLine.name, undefined, "free");
       if (piece === undefined) return;
       piece.state = "held";
-      this.waitingCustomers.delete(id);
-      this.offers.set(id, { customer, piece });
+      waitingCustomers.delete(id);
+      offers.set(id, { customer, piece });
     }
   }
 
-  #reserveOrder(basket: Basket, { lines }: ReplyData): Order {
-    const units = lines.flatMap((each, line) =>
-      this.shelf.holdPieces(each).map((pieces) => ({ line, pieces })),
-    );
+  function reserveOrder(basket: Basket, { lines }: ReplyData): Order {
+    const units = lines.flatMap((each, line) => shelf.holdPieces(each).map((pieces) => ({ line, pieces })));
     return new Order(basket, units);
   }
 
-  #sell(number: number, order: Order): void {
-    this.orders.set(number, order);
+  function sell(number: number, order: Order): void {
+    orders.set(number, order);
     for (const piece of piecesOfUnits(order.units)) piece.state = "committed";
-    this.shelf.remove(piecesOfUnits(order.units.filter(({ line }) => !order.requiresShipping(line))));
+    shelf.remove(piecesOfUnits(order.units.filter(({ line }) => !order.requiresShipping(line))));
   }
 
-  #planImportRow({ number, tracking, line }: ParcelRow): (() => void) | undefined {
-    const order = present(this.orders.get(number), "a parcel's order");
-    return this.#planShipment(order, { tracking, lines: [{ line, quantity: 1 }] }, true);
+  function planImportRow({ number, tracking, line }: ParcelRow): (() => void) | undefined {
+    const order = present(orders.get(number), "a parcel's order");
+    return planShipment(order, { tracking, lines: [{ line, quantity: 1 }] }, true);
   }
 
   /** The unshipped pieces of this order and all older ones, in the order of the pick list. */
-  #piecesListedUpTo(order: Order): readonly Piece[] {
-    const all = [...this.orders].sort(([a], [b]) => a - b).map(([, each]) => each);
+  function piecesListedUpTo(order: Order): readonly Piece[] {
+    const all = [...orders].sort(([a], [b]) => a - b).map(([, each]) => each);
     return piecesOfUnits(all.slice(0, all.indexOf(order) + 1).flatMap((each) => each.unitsToShip()));
   }
 
-  #planShipment(order: Order, shipment: Shipment, isImported = false): (() => void) | undefined {
+  function planShipment(order: Order, shipment: Shipment, isImported = false): (() => void) | undefined {
     const { tracking, lines, location: sender } = shipment;
     const units = order.unitsToShip(lines, sender);
-    const listed = sender === undefined ? this.#piecesListedUpTo(order) : undefined;
-    const shelves = this.shelf.pick(piecesOfUnits(units), sender, listed);
+    const listed = sender === undefined ? piecesListedUpTo(order) : undefined;
+    const shelves = shelf.pick(piecesOfUnits(units), sender, listed);
     if (shelves === undefined || units.length === 0) return undefined;
     if (isImported && order.mayBeReprint(units, shelves)) return undefined;
     const [location, ...others] = new Set(shelves.values());
-    const isElsewhere = [...shelves].some(([piece, shelf]) => piece.location !== shelf);
+    const isElsewhere = [...shelves].some(([piece, at]) => piece.location !== at);
     if (sender === undefined && location !== undefined && others.length === 0 && isElsewhere)
-      return this.#planShipment(order, { ...shipment, location }, isImported);
+      return planShipment(order, { ...shipment, location }, isImported);
     return () => {
       const parcel = order.parcels.push({ tracking, isImported });
       for (const unit of units) Object.assign(unit, { parcel, shelves });
-      for (const [piece, shelf] of shelves) this.shelf.remove([piece], shelf);
+      for (const [piece, at] of shelves) shelf.remove([piece], at);
     };
   }
 
   /** A returned unit of the undone parcel must have left in another parcel, so it takes the place of a unit there. */
-  #planUndoShipment(order: Order, id: number): ModelUpdate {
+  function planUndoShipment(order: Order, id: number): ModelUpdate {
     const units = order.units.filter(({ parcel }) => parcel === id);
     const isCovered = [...Map.groupBy(units, ({ line }) => line)].every(
       ([line, { length }]) => length <= order.keptUnits(line, true).length,
@@ -386,7 +288,7 @@ export class ShopModel {
     const shelvesOf = ({ pieces, shelves }: Unit) =>
       pieces.map((piece) => present(shelves?.get(piece), "a shipped piece's shelf"));
     const unship = (unit: Unit, shelves: readonly string[]): void => {
-      for (const [i, piece] of unit.pieces.entries()) this.shelf.put([piece], shelves[i]);
+      for (const [i, piece] of unit.pieces.entries()) shelf.put([piece], shelves[i]);
       Object.assign(unit, { parcel: undefined, shelves: undefined });
     };
     return () => {
@@ -403,17 +305,17 @@ export class ShopModel {
     };
   }
 
-  #planReturn(order: Order, back: Return, mark: PaymentMark): ModelUpdate {
+  function planReturn(order: Order, back: Return, mark: PaymentMark): ModelUpdate {
     const units = order.unitsToReturn(back);
     if (units === undefined) return undefined;
     return ({ returns }) => {
       const amountMinor = present(returns?.at(-1), "the new return").refundMinor;
       refundReturn(order, back, { amountMinor, mark, state: "paid" });
-      this.#returnUnits(order, units, back);
+      returnUnits(order, units, back);
     };
   }
 
-  #planExchange(
+  function planExchange(
     order: Order,
     { back, basket, offer = "" }: Extract<Action, { kind: "exchange" }>,
   ): ModelUpdate {
@@ -426,45 +328,156 @@ export class ShopModel {
       .filter(
         (pieces) => back.restock && pieces.every(({ location }) => location === (back.location ?? location)),
       );
-    const offered = this.offers.get(offer);
+    const offered = offers.get(offer);
     const hasPieces = offer
       ? offered?.customer === basket.customer
-      : this.shelf.hasEnoughFor(basket.lines, reusable.flat());
-    if (!hasPieces || !this.#isWithinLimits(basket, units)) return undefined;
+      : shelf.hasEnoughFor(basket.lines, reusable.flat());
+    if (!hasPieces || !isWithinLimits(basket, units)) return undefined;
     return (shown) => {
       const amountMinor = basketGrandTotal(basket) - present(shown.exchange, "an exchange").differenceMinor;
       refundReturn(order, back, { amountMinor, mark: {}, state: "credited" });
-      this.#returnUnits(order, units, back);
-      this.offers.delete(offer);
+      returnUnits(order, units, back);
+      offers.delete(offer);
       if (offered) offered.piece.state = "free";
       const metadata = { ...order.metadata, ...basket.metadata };
-      this.#sell(shown.number, this.#reserveOrder({ ...basket, metadata }, shown));
+      sell(shown.number, reserveOrder({ ...basket, metadata }, shown));
     };
   }
 
-  #planCancellation(order: Order, mark: PaymentMark): ModelUpdate {
+  function planCancellation(order: Order, mark: PaymentMark): ModelUpdate {
     if (order.keptUnits(undefined, true).length > 0) return undefined;
     return ({ number, refundMinor }) => {
       assertMatchesModel(`the refund for cancelling order ${number}`, refundMinor, order.balanceMinor);
       order.till.cancel(mark);
       order.isCancelled = true;
-      this.#returnUnits(order, order.keptUnits(), { restock: true });
+      returnUnits(order, order.keptUnits(), { restock: true });
     };
   }
 
-  #returnUnits(order: Order, units: readonly Unit[], { restock, location }: Omit<Return, "lines">): void {
+  function returnUnits(
+    order: Order,
+    units: readonly Unit[],
+    { restock, location }: Omit<Return, "lines">,
+  ): void {
     for (const unit of units) {
       Object.assign(unit, { isReturned: true, isReshelved: restock && location === undefined });
       if (unit.parcel !== undefined) order.shippedReturns.add(unit);
     }
-    this.shelf.remove(piecesOfUnits(units));
+    shelf.remove(piecesOfUnits(units));
     for (const { pieces, shelves } of restock ? units : [])
       for (const piece of pieces) {
-        const to = this.shelf.isDownload(piece.name) ? undefined : location;
-        this.shelf.put(
-          [{ ...piece, location: to ?? piece.location, state: "free" }],
-          to ?? shelves?.get(piece),
-        );
+        const to = shelf.isDownload(piece.name) ? undefined : location;
+        shelf.put([{ ...piece, location: to ?? piece.location, state: "free" }], to ?? shelves?.get(piece));
       }
   }
+
+  return {
+    checkStock,
+    checkOrder,
+    revisionOf,
+    revisions,
+    importedParcels,
+    offers,
+    waitingCustomers,
+    holds,
+    orders,
+    shelf,
+
+    /**
+     * Checks the market's answer to an action, and applies it to the model. `answer` is the reply's data, or the reason
+     * of a refusal.
+     */
+    applyAnswer(action: Action, answer: ReplyData | string): void {
+      const isStale = "ifRevision" in action && action.ifRevision !== revisionOf(action.number);
+      assertMatchesModel(
+        `the precondition of ${JSON.stringify(action)}`,
+        answer === "order-changed",
+        isStale,
+      );
+      if (isStale) return;
+      const effect = "number" in action ? planOrderAction(action) : planShopAction(action);
+      if (typeof answer === "string") {
+        // The model does not know the market's maximum quantities, which vary between runs. Other checkers verify that
+        // kind of refusal.
+        const isRight =
+          effect === undefined ||
+          answer === "max-quantity-exceeded" ||
+          // A delayed copy of a delivery's request can lock the items in a later round.
+          (answer === "import-in-progress" && ["count", "deliver"].includes(action.kind));
+        assert(isRight, () => `refused as ${answer}, though possible: ${JSON.stringify(action)}`);
+        return;
+      }
+      assert(effect !== undefined, () => `accepted, though impossible: ${JSON.stringify(action)}`);
+      effect(answer);
+      // A patch that changes nothing need not count.
+      if (
+        "number" in action &&
+        (action.kind !== "edit" || (answer.revision ?? 0) > revisionOf(action.number))
+      )
+        countChange(action.number);
+      shelf.reconcileLocations();
+      makeOffers();
+      if (!["hold", "count", "wait", "deliver"].includes(action.kind)) checkOrder(answer);
+    },
+
+    canImport(row: ParcelRow): boolean {
+      return planImportRow(row) !== undefined;
+    },
+
+    /**
+     * Checks the market's summary of an imported file of shipped parcels, and applies the file's new rows to the model.
+     * Each row must be shipped exactly once, however often it is sent. The market may report a new row as unchanged,
+     * because an interrupted earlier attempt may have shipped it already.
+     */
+    applyImportSummary(rows: readonly ParcelRow[], { shipped, unchanged, problems }: ImportSummary): void {
+      const added = rows.filter((row) => !importedParcels.includes(row));
+      assertMatchesModel(
+        "the imported parcels and their problems",
+        [shipped + unchanged, problems],
+        [rows.length, []],
+      );
+      assert(shipped <= added.length, () => `an import shipped a parcel again: ${JSON.stringify(rows)}`);
+      for (const row of added) present(planImportRow(row), "a parcel that can leave")();
+      for (const { number } of added) countChange(number);
+      importedParcels.push(...added);
+      shelf.reconcileLocations();
+    },
+
+    checkOrderList(fulfillment: string, shown: readonly ReplyData[]): void {
+      assertMatchesModel(
+        `the ${fulfillment} orders`,
+        shown.map(({ number }) => number).sort((a, b) => a - b),
+        [...orders].filter(([, order]) => order.fulfillmentStatus === fulfillment).map(([number]) => number),
+      );
+    },
+
+    /**
+     * Compares the sales report's cash and taxes with the model. The report also includes other simulated shoppers, whom
+     * the model does not track. They pay and are refunded plain list prices, so their cash equals their revenue and can
+     * be subtracted.
+     */
+    checkReport({ netMinor, revenueMinor, taxes }: ReportTotal): void {
+      const all = [...orders.values()];
+      const ofOthers = revenueMinor - sum(all.map((order) => order.revenueMinor));
+      assertMatchesModel(
+        "the cash balance",
+        netMinor - ofOthers,
+        sum(all.map(({ balanceMinor }) => balanceMinor)),
+      );
+      const booked = {
+        collectedMinor: all.flatMap(({ basket }) => receiptOf(basket).taxes),
+        refundedMinor: all
+          .flatMap(({ till }) => till.standingRefunds)
+          .flatMap(({ breakdown }) => present(breakdown, "a breakdown").taxes),
+      };
+      const names = new Set(booked.collectedMinor.map(nameOfTax));
+      for (const field of ["collectedMinor", "refundedMinor"] as const)
+        assertMatchesModel(
+          `${field} of each tax`,
+          Object.fromEntries(taxes.map((tax) => [nameOfTax(tax), tax[field]])),
+          Object.fromEntries(Array.from(names, (name) => [name, amountOfTax(name, booked[field])])),
+        );
+    },
+  };
 }
+export type ShopModel = ReturnType<typeof createShopModel>;

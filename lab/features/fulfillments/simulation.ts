@@ -32,7 +32,7 @@ import { type CashBookRow, createBookkeeper } from "./bookkeeper.ts";
 import { drawParcelTable, drawRound } from "./draw-actions.ts";
 import { type Action, type ReplyData, shopItemNames, shopItems } from "./model-actions.ts";
 import { checkFeed, type FeedChange } from "./model-feed.ts";
-import { type ReportTotal, ShopModel } from "./model-shop.ts";
+import { createShopModel, type ReportTotal } from "./model-shop.ts";
 import { createReceivingClerk, deliverySituations } from "./receiving-clerk.ts";
 import { parcelImportRequest, requestForAction } from "./requests.ts";
 
@@ -131,7 +131,7 @@ function joinWithMailOrderShop(scene: SimulationContext<string>): Participant {
   const { schedule, http, ports } = clients;
   const bookkeeper = createBookkeeper(clients, sendUntilAnswered);
   const receivingClerk = createReceivingClerk(scene, sendUntilAnswered);
-  const shop = new ShopModel();
+  const shop = createShopModel();
   let isRunning = true;
 
   async function runRounds(): Promise<void> {

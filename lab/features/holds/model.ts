@@ -42,88 +42,63 @@ function reportedFinalState({ op, status, state, reason }: Operation): FinalStat
 }
 
 export const model: FeatureModel = ({ operations }, { writes }) => {
-  const holds = new Map<string, HoldHistory>();
-  const holdOf = ({ hold: id }: Operation): HoldHistory | undefined => {
-    if (id === undefined) return undefined;
-    const hold = holds.get(id) ?? new HoldHistory(id);
-    holds.set(id, hold);
-    return hold;
-  };
-  for (const write of writes) if (write.outcome === "done") holdOf(write.operation)?.addWrite(write);
-  for (const operation of operations) holdOf(operation)?.addAnswer(operation);
-  const all = [...holds.values()];
-  const lines = all.reduce(
-    (sum, { creatingWrite: made }) => sum + (made === undefined ? 0 : lineCount(made.operation)),
-    0,
+  const done = Map.groupBy(
+    writes.filter(({ outcome }) => outcome === "done"),
+    ({ operation }) => operation.hold,
   );
+  const about = Map.groupBy(operations, ({ hold }) => hold);
+  const all = [...new Set([...done.keys(), ...about.keys()])].flatMap((id) =>
+    id === undefined ? [] : [holdHistory(id, done.get(id) ?? [], about.get(id) ?? [])],
+  );
+  const lines = all.reduce((sum, { made }) => sum + (made === undefined ? 0 : lineCount(made.operation)), 0);
   return {
     unrequested: all.flatMap((hold) => hold.expiryWrite(lines <= linesRestockedAtOnceMax) ?? []),
-    contradictions: all.flatMap((hold) => hold.findContradictions()),
+    contradictions: all.flatMap((hold) => hold.contradictions),
   };
 };
 
 const lineCount = ({ lines }: Operation): number => lines?.length ?? 1;
 
-/** Collects all writes and answers in a history that concern one hold, and checks them for contradictions. */
-class HoldHistory {
-  readonly id: string;
-  creatingWrite: MergedWrite | undefined;
-  readonly #extensions: MergedWrite[] = [];
+/** Checks the writes that took effect on one hold, and the operations about it, for contradictions. */
+function holdHistory(id: string, writes: readonly MergedWrite[], about: readonly Operation[]) {
+  const made = writes.find(({ operation }) => operation.op === "hold");
+  const extensions = writes.filter(({ operation }) => operation.op === "extend-hold");
   /** Confirmations and releases that took effect; more than one is a contradiction. */
-  readonly #endingWrites: MergedWrite[] = [];
-  readonly #answers: Operation[] = [];
-
-  constructor(id: string) {
-    this.id = id;
-  }
-
-  addWrite(write: MergedWrite): void {
-    const { op } = write.operation;
-    if (op === "hold") this.creatingWrite ??= write;
-    else if (op === "extend-hold") this.#extensions.push(write);
-    else this.#endingWrites.push(write);
-  }
-
-  addAnswer(operation: Operation): void {
-    if (operation.status !== null) this.#answers.push(operation);
-  }
-
+  const endingWrites = writes.filter(({ operation: { op } }) => op !== "hold" && op !== "extend-hold");
+  const answers = about.filter(({ status }) => status !== null);
+  /** The answers that say how the hold ended, the earliest first. */
+  const endings = answers
+    .filter((operation) => reportedFinalState(operation) !== undefined)
+    .sort((a, b) => endTimeOf(a) - endTimeOf(b));
   /**
    * The latest time until which the market promised to keep this hold, and the operation whose answer made that
    * promise.
    */
-  get #promisedLifetime(): { readonly until: number; readonly by: Operation | undefined } {
-    let [until, by]: [number, Operation | undefined] = [Number.NEGATIVE_INFINITY, undefined];
-    const consider = (from: number, operation: Operation): void => {
-      const to = from + (operation.expiresIn ?? 0) * shortestSecondNs;
-      if (to > until) [until, by] = [to, operation];
-    };
-    for (const { start, operation } of [this.creatingWrite ?? [], ...this.#extensions].flat())
-      consider(start, operation);
-    for (const operation of this.#answers)
-      if (operation.state === "active") consider(operation.start, operation);
-    return { until, by };
+  let [until, by]: [number, Operation | undefined] = [Number.NEGATIVE_INFINITY, undefined];
+  const active = answers.flatMap((operation) =>
+    operation.state === "active" ? { start: operation.start, operation } : [],
+  );
+  for (const { start, operation } of [made ?? [], extensions, active].flat()) {
+    const to = start + (operation.expiresIn ?? 0) * shortestSecondNs;
+    if (to > until) [until, by] = [to, operation];
   }
-
-  /** The answers that say how the hold ended, the earliest first. */
-  get #answersReportingEnd(): Operation[] {
-    const told = this.#answers.filter((operation) => reportedFinalState(operation) !== undefined);
-    return told.sort((a, b) => endTimeOf(a) - endTimeOf(b));
-  }
+  const contradictions: Contradiction[] = [];
+  const report = (rule: CheckerRule, message: string, told: readonly (Operation | undefined)[]): void => {
+    const operations = told.filter((operation) => operation !== undefined);
+    contradictions.push({ rule, message: `hold ${id} ${message}`, operations, ofPositions: false });
+  };
 
   /**
    * Returns a synthetic operation that represents the hold's expiry, or `undefined` if the hold cannot have expired.
    * `isAtOnce` says whether its units are restocked at the moment of expiry.
    */
-  expiryWrite(isAtOnce: boolean): MergedWrite | undefined {
-    const { creatingWrite: made, id } = this;
-    const told = this.#answersReportingEnd;
-    if (made === undefined || told.some((operation) => reportedFinalState(operation) !== "expired"))
+  function expiryWrite(isAtOnce: boolean): MergedWrite | undefined {
+    if (made === undefined || endings.some((operation) => reportedFinalState(operation) !== "expired"))
       return undefined;
-    const [first] = isAtOnce ? told : [];
+    const [first] = isAtOnce ? endings : [];
     const end = first === undefined ? null : endTimeOf(first);
-    const start = Math.min(this.#promisedLifetime.until, end ?? Number.POSITIVE_INFINITY);
-    const positions = isAtOnce ? told.map(positionOf).filter((position) => position >= 0) : [];
+    const start = Math.min(until, end ?? Number.POSITIVE_INFINITY);
+    const positions = isAtOnce ? endings.map(positionOf).filter((position) => position >= 0) : [];
     const { client, item, quantity, lines } = made.operation;
     const operation: Operation = {
       client,
@@ -138,22 +113,10 @@ class HoldHistory {
     return { operation, start, end: end ?? Number.POSITIVE_INFINITY, outcome: "unknown" };
   }
 
-  findContradictions(): Contradiction[] {
-    const found: Contradiction[] = [];
-    const report = (rule: CheckerRule, message: string, told: readonly (Operation | undefined)[]): void => {
-      const operations = told.filter((operation) => operation !== undefined);
-      found.push({ rule, message: `hold ${this.id} ${message}`, operations, ofPositions: false });
-    };
-    this.#checkSameContents(report);
-    this.#checkFinalStateConsistency(report);
-    this.#checkLifetime(report);
-    return found;
-  }
-
-  #checkSameContents(report: ReportContradiction): void {
+  function checkSameContents(): void {
     const [first, ...others] = [
-      ...(this.creatingWrite === undefined ? [] : [this.creatingWrite.operation]),
-      ...this.#answers.filter(({ status }) => status === 200),
+      ...(made === undefined ? [] : [made.operation]),
+      ...answers.filter(({ status }) => status === 200),
     ];
     if (first === undefined) return;
     for (const other of others) {
@@ -168,12 +131,12 @@ class HoldHistory {
     }
   }
 
-  #checkFinalStateConsistency(report: ReportContradiction): void {
-    const [first, ...others] = this.#answersReportingEnd;
+  function checkFinalStateConsistency(): void {
+    const [first, ...others] = endings;
     if (first === undefined) return;
     const how = reportedFinalState(first);
     const other = others.find((operation) => reportedFinalState(operation) !== how);
-    const [one, another] = this.#endingWrites;
+    const [one, another] = endingWrites;
     if (other !== undefined)
       report(
         "hold-ended-twice",
@@ -184,8 +147,8 @@ class HoldHistory {
       report("hold-ended-twice", `was ${how} twice`, [one?.operation, another.operation]);
     const ended = endTimeOf(first);
     const later =
-      this.#extensions.find(({ start }) => start > ended)?.operation ??
-      this.#answers.find(({ state, start }) => state === "active" && start > ended);
+      extensions.find(({ start }) => start > ended)?.operation ??
+      answers.find(({ state, start }) => state === "active" && start > ended);
     if (later === undefined) return;
     const what = later.op === "extend-hold" ? "was extended" : "is shown as active";
     report(
@@ -195,9 +158,8 @@ class HoldHistory {
     );
   }
 
-  #checkLifetime(report: ReportContradiction): void {
-    const { until, by } = this.#promisedLifetime;
-    const early = this.#answers.find((operation) => {
+  function checkLifetime(): void {
+    const early = answers.find((operation) => {
       return reportedFinalState(operation) === "expired" && endTimeOf(operation) < until;
     });
     if (early !== undefined)
@@ -205,11 +167,10 @@ class HoldHistory {
         by,
         early,
       ]);
-    const { creatingWrite: made } = this;
     if (made === undefined) return;
-    const lost = this.#answers.find(({ reason, status, start, end }) => {
+    const lost = answers.find(({ reason, status, start, end }) => {
       const isMissing = status === 404 && (reason === undefined || reason === "hold-not-found");
-      const isEnded = this.#endingWrites.some((write) => write.start <= (end ?? start));
+      const isEnded = endingWrites.some((write) => write.start <= (end ?? start));
       return isMissing && !isEnded && start > made.end && (end ?? start) < until;
     });
     if (lost !== undefined)
@@ -218,13 +179,12 @@ class HoldHistory {
         lost,
       ]);
   }
-}
 
-type ReportContradiction = (
-  rule: CheckerRule,
-  message: string,
-  told: readonly (Operation | undefined)[],
-) => void;
+  checkSameContents();
+  checkFinalStateConsistency();
+  checkLifetime();
+  return { made, expiryWrite, contradictions };
+}
 
 const finalStateTexts: Readonly<Record<FinalState, string>> = {
   confirmed: "been confirmed",

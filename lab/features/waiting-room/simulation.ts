@@ -32,7 +32,7 @@ import type { LoggedCommand, Recording } from "./model-recording.ts";
 import { scarceOrdersAsOperations } from "./order-operations.ts";
 import { createRegularCustomers } from "./regulars.ts";
 import { createSeller } from "./seller.ts";
-import { operatorToken, Storefront } from "./storefront.ts";
+import { createStorefront, operatorToken } from "./storefront.ts";
 
 const situations = [
   ...queueSituations,
@@ -106,7 +106,7 @@ function joinWithScarceGoods(scene: SimulationContext<Situation>): Participant {
   const { cluster, clients, reached } = scene;
   const { schedule, ports } = clients;
   const { replicas } = cluster;
-  const store = new Storefront(clients);
+  const store = createStorefront(clients);
   const loggedCommands: LoggedCommand[] = [];
   let hadTrueClocks = true;
   watchEntries((commands, first, time) => {

@@ -27,40 +27,24 @@ export const withOperatorToken = (request: Request): Request => ({
   headers: { ...request.headers, authorization: `Bearer ${operatorToken}` },
 });
 
-export class Storefront {
-  readonly clients: Clients;
+export function createStorefront(clients: Clients) {
+  const { schedule, ports } = clients;
   /** The recorded requests with their answers, in the order in which they were answered. */
-  readonly calls: Call[] = [];
+  const calls: Call[] = [];
   /** The names of the simulated clients that are still running. */
-  readonly runningClients = new Set<string>();
-  #lastNameSuffix = 0;
+  const runningClients = new Set<string>();
+  let lastNameSuffix = 0;
 
-  constructor(clients: Clients) {
-    this.clients = clients;
-  }
-
-  newName(prefix: string): string {
-    return `${prefix}-${++this.#lastNameSuffix}`;
-  }
-
-  /**
-   * Runs a simulated client, and resolves when it has finished. The simulated run does not end while a client is
-   * running.
-   */
-  async runClient(prefix: string, client: (name: string) => Promise<unknown>): Promise<void> {
-    const name = this.newName(prefix);
-    this.runningClients.add(name);
-    await client(name);
-    this.runningClients.delete(name);
+  function newName(prefix: string): string {
+    return `${prefix}-${++lastNameSuffix}`;
   }
 
   /**
    * Waits for a random time between `leastMs` and `mostMs`. The wait ends early once the run has told its clients to
    * stop.
    */
-  async waitRandomTime(mostMs: number, leastMs = 0): Promise<void> {
-    const { clients } = this;
-    let leftMs = leastMs + clients.schedule.random() * (mostMs - leastMs);
+  async function waitRandomTime(mostMs: number, leastMs = 0): Promise<void> {
+    let leftMs = leastMs + schedule.random() * (mostMs - leastMs);
     do {
       await clients.http.wait(Math.min(leftMs, pauseAfterStopMs));
       leftMs -= pauseAfterStopMs;
@@ -71,14 +55,12 @@ export class Storefront {
    * Sends a request until it is answered, and records the call. Retries of a write reuse its idempotency key. The first
    * attempt goes to `port`.
    */
-  async sendUntilAnswered<Kind extends keyof RequestKinds>(
+  async function sendUntilAnswered<Kind extends keyof RequestKinds>(
     kind: Kind,
     asked: RequestKinds[Kind][0],
     request: Request,
     port?: number,
   ): Promise<CallOf<Kind>> {
-    const { clients } = this;
-    const { schedule, ports } = clients;
     const key = request.method === "GET" || kind === "queue" ? undefined : clients.newIdempotencyKey();
     const start = schedule.now;
     let delayMs = retryMs;
@@ -89,48 +71,7 @@ export class Storefront {
         if (clients.isStopped) delayMs = Math.min(2 * delayMs, retryMsMax);
       },
     );
-    return this.#record(kind, asked, start, reply);
-  }
-
-  /** Sends a request whose answer the models do not need. */
-  change(method: string, url: string, body: object = {}): Promise<CallOf<"other">> {
-    return this.sendUntilAnswered("other", {}, jsonRequest(method, url, body));
-  }
-
-  /** Places an order for the lines or, if `expiresIn` is given, a hold that lasts that many seconds. */
-  orderOrHold(
-    claim: UnitsRequest,
-    expiresIn?: number,
-    sign = (request: Request) => request,
-  ): Promise<CallOf<"claim">> {
-    const asked = { ...claim, reference: this.newName("claim") };
-    return this.sendUntilAnswered(
-      "claim",
-      asked,
-      sign(jsonRequest("POST", expiresIn ? "/holds" : "/orders", { ...asked, expiresIn })),
-    );
-  }
-
-  /**
-   * Changes a hold's lines. Call this at most once for each hold, because the reference models that check the history
-   * identify this request by the hold's id.
-   */
-  changeHold(
-    { id, customer = "" }: HoldOrOrder,
-    { lines, ticket }: Omit<UnitsRequest, "customer">,
-  ): Promise<CallOf<"claim">> {
-    return this.sendUntilAnswered(
-      "claim",
-      { customer, lines, ticket, hold: id },
-      jsonRequest("PATCH", `/holds/${id}`, { lines, ticket }),
-    );
-  }
-
-  async cancelLater({ number }: HoldOrOrder): Promise<void> {
-    await this.waitRandomTime(2_500);
-    await this.withCacheProbes(() =>
-      this.sendUntilAnswered("cancel", { number }, jsonRequest("POST", `/orders/${number}/cancel`, {})),
-    );
+    return record(kind, asked, start, reply);
   }
 
   /**
@@ -138,33 +79,24 @@ export class Storefront {
    * detect stale caches. The freed units may be offered to a waiting list in a hold that also takes cake. "Slice" uses
    * the cake's stock, so every front-end must then drop it from its cache.
    */
-  async withCacheProbes(free: () => Promise<unknown>): Promise<void> {
+  async function withCacheProbes(free: () => Promise<unknown>): Promise<void> {
     const readEverywhere = (): void => {
-      for (const port of this.clients.ports) void this.read("Slice", port);
+      for (const port of ports) void read("Slice", port);
     };
     readEverywhere();
-    await this.clients.http.wait(10);
+    await clients.http.wait(10);
     await free();
     readEverywhere();
   }
 
   /** Reads an item at one front-end, without retries. */
-  async read(name: string, port: number): Promise<void> {
-    const { clients } = this;
-    const start = clients.schedule.now;
+  async function read(name: string, port: number): Promise<void> {
+    const start = schedule.now;
     const reply = await sendGet(clients, port, clients.itemPath(name));
-    if (reply !== undefined) this.#record("read", { name }, start, reply);
+    if (reply !== undefined) record("read", { name }, start, reply);
   }
 
-  readFeed(): Promise<readonly FeedChange[]> {
-    const { clients } = this;
-    return readFeed(async (url) => {
-      const send = () => clients.request(clients.schedule.pick(clients.ports), { method: "GET", url });
-      return okBody<FeedChange[]>(await untilAnswered(send, () => this.waitRandomTime(retryMs)), url);
-    });
-  }
-
-  #record<Kind extends keyof RequestKinds>(
+  function record<Kind extends keyof RequestKinds>(
     kind: Kind,
     asked: RequestKinds[Kind][0],
     start: number,
@@ -175,15 +107,79 @@ export class Storefront {
       () => `${JSON.stringify(asked)} was answered ${status} ${body}`,
     );
     const position = headers.has("bazaar-position") ? Number(headers.get("bazaar-position")) : undefined;
-    const call: CallOf<Kind> = {
-      kind,
-      asked,
-      start,
-      end: this.clients.schedule.now,
-      position,
-      ...JSON.parse(body),
-    };
-    this.calls.push(call as Call);
+    const call: CallOf<Kind> = { kind, asked, start, end: schedule.now, position, ...JSON.parse(body) };
+    calls.push(call as Call);
     return call;
   }
+
+  return {
+    read,
+    withCacheProbes,
+    sendUntilAnswered,
+    waitRandomTime,
+    newName,
+    runningClients,
+    calls,
+    clients,
+
+    /**
+     * Runs a simulated client, and resolves when it has finished. The simulated run does not end while a client is
+     * running.
+     */
+    async runClient(prefix: string, client: (name: string) => Promise<unknown>): Promise<void> {
+      const name = newName(prefix);
+      runningClients.add(name);
+      await client(name);
+      runningClients.delete(name);
+    },
+
+    /** Sends a request whose answer the models do not need. */
+    change(method: string, url: string, body: object = {}): Promise<CallOf<"other">> {
+      return sendUntilAnswered("other", {}, jsonRequest(method, url, body));
+    },
+
+    /** Places an order for the lines or, if `expiresIn` is given, a hold that lasts that many seconds. */
+    orderOrHold(
+      claim: UnitsRequest,
+      expiresIn?: number,
+      sign = (request: Request) => request,
+    ): Promise<CallOf<"claim">> {
+      const asked = { ...claim, reference: newName("claim") };
+      return sendUntilAnswered(
+        "claim",
+        asked,
+        sign(jsonRequest("POST", expiresIn ? "/holds" : "/orders", { ...asked, expiresIn })),
+      );
+    },
+
+    /**
+     * Changes a hold's lines. Call this at most once for each hold, because the reference models that check the history
+     * identify this request by the hold's id.
+     */
+    changeHold(
+      { id, customer = "" }: HoldOrOrder,
+      { lines, ticket }: Omit<UnitsRequest, "customer">,
+    ): Promise<CallOf<"claim">> {
+      return sendUntilAnswered(
+        "claim",
+        { customer, lines, ticket, hold: id },
+        jsonRequest("PATCH", `/holds/${id}`, { lines, ticket }),
+      );
+    },
+
+    async cancelLater({ number }: HoldOrOrder): Promise<void> {
+      await waitRandomTime(2_500);
+      await withCacheProbes(() =>
+        sendUntilAnswered("cancel", { number }, jsonRequest("POST", `/orders/${number}/cancel`, {})),
+      );
+    },
+
+    readFeed(): Promise<readonly FeedChange[]> {
+      return readFeed(async (url) => {
+        const send = () => clients.request(schedule.pick(ports), { method: "GET", url });
+        return okBody<FeedChange[]>(await untilAnswered(send, () => waitRandomTime(retryMs)), url);
+      });
+    },
+  };
 }
+export type Storefront = ReturnType<typeof createStorefront>;

@@ -33,57 +33,26 @@ const descriptionByFrameKind = new Map<number, FrameDescription>([
   [frames.feedItems.kind, { label: "all items", topic: "cache" }],
 ]);
 
-export class BazaarFrameLabeller {
+export function createFrameLabeller() {
   /**
    * For each follower, the index of the last unacknowledged log entry sent to it. Only entries that contain an order
    * count.
    */
-  readonly #unacknowledgedIndexByFollower = new Map<string, number>();
+  const unacknowledgedIndexByFollower = new Map<string, number>();
   /**
    * The correlation ids of the front-end's submissions that were orders, as opposed to commands that maintain its
    * session.
    */
-  readonly #orderCorrelationIds = new Set<number>();
+  const orderCorrelationIds = new Set<number>();
 
-  describe(frame: SentFrame): FrameDescription {
-    const { kind, body } = frame;
-    if (isSnapshotFrameKind(kind)) return { label: "snapshot", topic: "replication" };
-    if (kind === frames.submissions.kind) return this.#describeSubmissions(frames.submissions.read(body));
-    if (kind === frames.outcomes.kind) {
-      const ofOrders = frames.outcomes
-        .read(body)
-        .filter(({ correlationId }) => this.#orderCorrelationIds.has(correlationId));
-      if (ofOrders.length === 0) return routineDescription("ok");
-      // A leader that steps down fails its pending orders, although a successor may still commit them.
-      return ofOrders.some((outcome) => outcome.kind === "reply")
-        ? { label: "reply", topic: "order", role: "reply" }
-        : { label: "cannot confirm", topic: "order" };
-    }
-    // `readMessage` needs the sender's and receiver's ids, which the frame lacks. No label uses them, so any id will
-    // do.
-    const id = replicaId(1);
-    if (isRaftFrameKind(kind))
-      return this.#describeRaft(readMessage(kind, body, { id, incarnation: 0 }, id), frame);
-    if (kind === frames.invalidation.kind || kind === frames.coveredInvalidation.kind) {
-      const { scope } = frames.invalidation.read(body);
-      const isEmpty = scope.kind === "items" && scope.items.length === 0;
-      return isEmpty
-        ? routineDescription("tick")
-        : { label: "invalidate", topic: "cache", role: "invalidation" };
-    }
-    if (kind !== frames.change.kind) return descriptionByFrameKind.get(kind) ?? routineDescription("status");
-    const [rowCount] = frames.change.read(body).rows;
-    return rowCount === 0 ? routineDescription("tick") : { label: "new stock", topic: "cache" };
-  }
-
-  #describeSubmissions(submissions: readonly Submission[]): FrameDescription {
+  function describeSubmissions(submissions: readonly Submission[]): FrameDescription {
     const orders = [];
     for (const { correlationId, command: bytes } of submissions) {
       const command = schema.command.read(new ByteReader(bytes)) as Command;
       // Forget any earlier order with this correlation id: a restarted front-end reuses ids.
-      this.#orderCorrelationIds.delete(correlationId);
+      orderCorrelationIds.delete(correlationId);
       if (command.kind !== "place") continue;
-      this.#orderCorrelationIds.add(correlationId);
+      orderCorrelationIds.add(correlationId);
       orders.push(command);
     }
     return orders.length === 0
@@ -91,19 +60,19 @@ export class BazaarFrameLabeller {
       : { label: ordersLabel(orders), topic: "order", role: "order" };
   }
 
-  #describeRaft(message: Message, { from, to }: SentFrame): FrameDescription {
+  function describeRaft(message: Message, { from, to }: SentFrame): FrameDescription {
     switch (message.kind) {
       case "append": {
         const last = message.entries.findLast((entry) => ordersIn(entry).length > 0);
         if (last === undefined)
           return routineDescription(message.entries.length === 0 ? "heartbeat" : "tick");
-        this.#unacknowledgedIndexByFollower.set(to, last.index);
+        unacknowledgedIndexByFollower.set(to, last.index);
         return { label: `copy entry ${last.index}`, topic: "replication" };
       }
       case "accepted": {
-        const index = this.#unacknowledgedIndexByFollower.get(from);
+        const index = unacknowledgedIndexByFollower.get(from);
         if (index === undefined || message.match < index) return routineDescription("ok");
-        this.#unacknowledgedIndexByFollower.delete(from);
+        unacknowledgedIndexByFollower.delete(from);
         return { label: `have entry ${index}`, topic: "replication" };
       }
       case "rejected":
@@ -126,4 +95,38 @@ export class BazaarFrameLabeller {
         return unreachable(message);
     }
   }
+
+  return {
+    describe(frame: SentFrame): FrameDescription {
+      const { kind, body } = frame;
+      if (isSnapshotFrameKind(kind)) return { label: "snapshot", topic: "replication" };
+      if (kind === frames.submissions.kind) return describeSubmissions(frames.submissions.read(body));
+      if (kind === frames.outcomes.kind) {
+        const ofOrders = frames.outcomes
+          .read(body)
+          .filter(({ correlationId }) => orderCorrelationIds.has(correlationId));
+        if (ofOrders.length === 0) return routineDescription("ok");
+        // A leader that steps down fails its pending orders, although a successor may still commit them.
+        return ofOrders.some((outcome) => outcome.kind === "reply")
+          ? { label: "reply", topic: "order", role: "reply" }
+          : { label: "cannot confirm", topic: "order" };
+      }
+      // `readMessage` needs the sender's and receiver's ids, which the frame lacks. No label uses them, so any id will
+      // do.
+      const id = replicaId(1);
+      if (isRaftFrameKind(kind))
+        return describeRaft(readMessage(kind, body, { id, incarnation: 0 }, id), frame);
+      if (kind === frames.invalidation.kind || kind === frames.coveredInvalidation.kind) {
+        const { scope } = frames.invalidation.read(body);
+        const isEmpty = scope.kind === "items" && scope.items.length === 0;
+        return isEmpty
+          ? routineDescription("tick")
+          : { label: "invalidate", topic: "cache", role: "invalidation" };
+      }
+      if (kind !== frames.change.kind)
+        return descriptionByFrameKind.get(kind) ?? routineDescription("status");
+      const [rowCount] = frames.change.read(body).rows;
+      return rowCount === 0 ? routineDescription("tick") : { label: "new stock", topic: "cache" };
+    },
+  };
 }

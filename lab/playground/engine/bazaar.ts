@@ -12,7 +12,7 @@ import { leasedReadsByMachine } from "../../sim/modules/leased-reads.ts";
 import { simulatedClusterName as cluster } from "../../sim/modules/net.ts";
 import { raftWatchers } from "../../sim/modules/raft-step.ts";
 import type { CacheView, LogView, ProcessName, StockView } from "../protocol.ts";
-import { BazaarFrameLabeller } from "./bazaar-frames.ts";
+import { createFrameLabeller } from "./bazaar-frames.ts";
 import { narrateEvent, narrateRaftStep } from "./bazaar-narration.ts";
 import { BazaarReplica } from "./bazaar-replica.ts";
 import {
@@ -32,153 +32,148 @@ import type { FrameDescription, SentFrame } from "./traffic.ts";
 const logSizes = { segmentBytes: 16 * 1024, keptLogBytes: 384 * 1024 } as const;
 const replicaAddresses = replicaNames.map(addressOf);
 
-export class Bazaar implements SystemImplementation {
-  readonly title = "Bazaar";
-  readonly engine = "embedded";
-  readonly #processes: Processes;
-  readonly #narrate: Narrate;
-  readonly #frameLabeller = new BazaarFrameLabeller();
-  readonly #replicas = new Map<string, BazaarReplica>();
+export function createBazaar(processes: Processes, narrate: Narrate): SystemImplementation {
+  const frameLabeller = createFrameLabeller();
+  const replicas = new Map<string, BazaarReplica>();
   /** The indexes of the entries whose order was refused. */
-  readonly #refusedEntries = new Set<number>();
-  readonly #startedReplicas = new Set<ProcessName>();
+  const refusedEntries = new Set<number>();
+  const startedReplicas = new Set<ProcessName>();
+  for (const name of replicaNames)
+    replicas.set(name, new BazaarReplica(present(processes.get(name), name).machine));
+  raftWatchers.add((raft, input) => {
+    const name = currentMachine().name as ProcessName;
+    narrateRaftStep(name, replicaOf(name).core, raft, input, narrate);
+    replicaOf(name).stepped(raft);
+  });
+  watchEntries((_commands, position, _time, items) => {
+    const stock = items.map(({ name, quantity }) => ({ item: name, quantity }));
+    replicaOf(currentMachine().name).applied = { position, stock };
+  });
 
-  constructor(processes: Processes, narrate: Narrate) {
-    this.#processes = processes;
-    this.#narrate = narrate;
-    for (const name of replicaNames)
-      this.#replicas.set(name, new BazaarReplica(present(processes.get(name), name).machine));
-    raftWatchers.add((raft, input) => {
-      const name = currentMachine().name as ProcessName;
-      narrateRaftStep(name, this.#replica(name).core, raft, input, narrate);
-      this.#replica(name).stepped(raft);
-    });
-    watchEntries((_commands, position, _time, items) => {
-      const stock = items.map(({ name, quantity }) => ({ item: name, quantity }));
-      this.#replica(currentMachine().name).applied = { position, stock };
-    });
+  function replicaOf(name: string): BazaarReplica {
+    return present(replicas.get(name), name);
   }
 
-  #replica(name: string): BazaarReplica {
-    return present(this.#replicas.get(name), name);
-  }
+  return {
+    title: "Bazaar",
+    engine: "embedded",
+    async format(): Promise<void> {
+      for (const name of replicaNames) {
+        const { disk } = replicaOf(name);
+        const { machine } = disk.times;
+        const { schedule } = machine;
+        const identity = {
+          cluster,
+          replica: addressOf(name).id,
+          bootstrapIds: replicaAddresses.map(({ id }) => id),
+        };
+        machine.startProcess();
+        disk.start();
+        schedule.runOn(machine, 0, "input", () => {
+          formatReplica(disk.directory, identity, logSizes.segmentBytes).then(
+            () => machine.endProcess(),
+            (error) => schedule.fail(error),
+          );
+        });
+        while (machine.isRunning) await schedule.run(schedule.now + 10);
+        disk.die();
+      }
+    },
 
-  async format(): Promise<void> {
-    for (const name of replicaNames) {
-      const { disk } = this.#replica(name);
-      const { machine } = disk.times;
-      const { schedule } = machine;
-      const identity = {
-        cluster,
-        replica: addressOf(name).id,
-        bootstrapIds: replicaAddresses.map(({ id }) => id),
-      };
-      machine.startProcess();
-      disk.start();
-      schedule.runOn(machine, 0, "input", () => {
-        formatReplica(disk.directory, identity, logSizes.segmentBytes).then(
-          () => machine.endProcess(),
-          (error) => schedule.fail(error),
+    start(name: ProcessName, host: ProcessHost): Promise<RunningProcess> {
+      const listen = addressOf(name);
+      const common = { name, id: listen.id, cluster, orders: replicaAddresses };
+      const role = roleOf(name);
+      if (role === "catalog") return startCatalog({ role, ...common, listen }, host);
+      if (role === "frontend") {
+        const catalogs = [addressOf("catalog-1")];
+        return startFrontend(
+          { role, ...common, listen, catalogs, market: playgroundMarket, secret: "5a".repeat(32) },
+          host,
         );
-      });
-      while (machine.isRunning) await schedule.run(schedule.now + 10);
-      disk.die();
-    }
-  }
-
-  start(name: ProcessName, host: ProcessHost): Promise<RunningProcess> {
-    const listen = addressOf(name);
-    const common = { name, id: listen.id, cluster, orders: replicaAddresses };
-    const role = roleOf(name);
-    if (role === "catalog") return startCatalog({ role, ...common, listen }, host);
-    if (role === "frontend") {
-      const catalogs = [addressOf("catalog-1")];
-      return startFrontend(
-        { role, ...common, listen, catalogs, market: playgroundMarket, secret: "5a".repeat(32) },
+      }
+      const { disk } = replicaOf(name);
+      const isCommonStart = !startedReplicas.has(name);
+      startedReplicas.add(name);
+      disk.start();
+      return startOrderReplica(
+        {
+          role,
+          ...common,
+          ...logSizes,
+          directory: disk.directory,
+          isCommonStart,
+          market: playgroundMarket,
+          skipsScrubs: true,
+        },
         host,
       );
-    }
-    const { disk } = this.#replica(name);
-    const isCommonStart = !this.#startedReplicas.has(name);
-    this.#startedReplicas.add(name);
-    disk.start();
-    return startOrderReplica(
-      {
-        role,
-        ...common,
-        ...logSizes,
-        directory: disk.directory,
-        isCommonStart,
-        market: playgroundMarket,
-        skipsScrubs: true,
-      },
-      host,
-    );
-  }
+    },
 
-  exited(name: ProcessName): void {
-    this.#replicas.get(name)?.exited();
-  }
+    exited(name: ProcessName): void {
+      replicas.get(name)?.exited();
+    },
 
-  wipe(name: ProcessName): void {
-    this.#replicas.get(name)?.wipe();
-  }
+    wipe(name: ProcessName): void {
+      replicas.get(name)?.wipe();
+    },
 
-  describeFrame(frame: SentFrame): FrameDescription {
-    const description = this.#frameLabeller.describe(frame);
-    const { from } = frame;
-    if (description.role === "invalidation" && from !== "buyers")
-      this.#narrate(`${from} tells the front-end to drop the item from its cache.`, {
-        ...aboutMessage(from, "frontend-1"),
-        part: "cache",
-      });
-    return description;
-  }
+    describeFrame(frame: SentFrame): FrameDescription {
+      const description = frameLabeller.describe(frame);
+      const { from } = frame;
+      if (description.role === "invalidation" && from !== "buyers")
+        narrate(`${from} tells the front-end to drop the item from its cache.`, {
+          ...aboutMessage(from, "frontend-1"),
+          part: "cache",
+        });
+      return description;
+    },
 
-  emitted(name: ProcessName, event: ProcessEvent): void {
-    const { machine } = present(this.#processes.get(name), name);
-    const isChangingLeader = leasedReadsByMachine.get(machine)?.isChangingLeader ?? false;
-    if (event.kind === "entry-applied" && event.outcome !== "replayed" && event.order === undefined)
-      this.#refusedEntries.add(event.entry);
-    narrateEvent({ name, replica: this.#replicas.get(name), isChangingLeader }, event, this.#narrate);
-  }
+    emitted(name: ProcessName, event: ProcessEvent): void {
+      const { machine } = present(processes.get(name), name);
+      const isChangingLeader = leasedReadsByMachine.get(machine)?.isChangingLeader ?? false;
+      if (event.kind === "entry-applied" && event.outcome !== "replayed" && event.order === undefined)
+        refusedEntries.add(event.entry);
+      narrateEvent({ name, replica: replicas.get(name), isChangingLeader }, event, narrate);
+    },
 
-  /**
-   * Returns the replica that claims leadership in the highest term. A leader that was paused or cut off may still claim
-   * it in an older one.
-   */
-  leader(statuses: ProcessStatuses): ProcessName | undefined {
-    const leaders = replicaNames
-      .map((name) => ({ name, term: 0, ...statuses.get(name) }))
-      .filter(({ state }) => state === "leader");
-    return leaders.sort((a, b) => b.term - a.term)[0]?.name;
-  }
+    /**
+     * Returns the replica that claims leadership in the highest term. A leader that was paused or cut off may still claim
+     * it in an older one.
+     */
+    leader(statuses: ProcessStatuses): ProcessName | undefined {
+      const leaders = replicaNames
+        .map((name) => ({ name, term: 0, ...statuses.get(name) }))
+        .filter(({ state }) => state === "leader");
+      return leaders.sort((a, b) => b.term - a.term)[0]?.name;
+    },
 
-  cache(): CacheView {
-    const { machine, isReady } = present(this.#processes.get("frontend-1"), "the front-end");
-    const reads = isReady ? leasedReadsByMachine.get(machine) : undefined;
-    const rows = playgroundMarket.items.flatMap((_, i) => reads?.cache.find(i + 1)?.content?.rows ?? []);
-    const lengthMs = leaseTimes.leaseMs;
-    let leftMs = 0;
-    while (leftMs < lengthMs && reads?.holds(machine.clock + leftMs)) leftMs++;
-    return {
-      items: rows.map(({ name, quantity }) => ({ item: name, quantity })),
-      lease: { leftMs, lengthMs },
-    };
-  }
+    cache(): CacheView {
+      const { machine, isReady } = present(processes.get("frontend-1"), "the front-end");
+      const reads = isReady ? leasedReadsByMachine.get(machine) : undefined;
+      const rows = playgroundMarket.items.flatMap((_, i) => reads?.cache.find(i + 1)?.content?.rows ?? []);
+      const lengthMs = leaseTimes.leaseMs;
+      let leftMs = 0;
+      while (leftMs < lengthMs && reads?.holds(machine.clock + leftMs)) leftMs++;
+      return {
+        items: rows.map(({ name, quantity }) => ({ item: name, quantity })),
+        lease: { leftMs, lengthMs },
+      };
+    },
 
-  log(process: ProcessName): LogView {
-    const view = this.#replica(process).view();
-    const entries = view.entries.map((row) =>
-      row.isCommitted && row.requests.length === 1 && this.#refusedEntries.has(row.index)
-        ? { ...row, isRefused: true }
-        : row,
-    );
-    return { process, ...view, entries };
-  }
+    log(process: ProcessName): LogView {
+      const view = replicaOf(process).view();
+      const entries = view.entries.map((row) =>
+        row.isCommitted && row.requests.length === 1 && refusedEntries.has(row.index)
+          ? { ...row, isRefused: true }
+          : row,
+      );
+      return { process, ...view, entries };
+    },
 
-  stock(): readonly StockView[] {
-    const applied = [...this.#replicas.values()].flatMap(({ applied }) => applied ?? []);
-    return applied.sort((a, b) => b.position - a.position)[0]?.stock ?? [];
-  }
+    stock(): readonly StockView[] {
+      const applied = [...replicas.values()].flatMap(({ applied }) => applied ?? []);
+      return applied.sort((a, b) => b.position - a.position)[0]?.stock ?? [];
+    },
+  };
 }

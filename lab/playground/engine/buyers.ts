@@ -3,7 +3,7 @@ import { insufficientStockReason, type Operation } from "../../check/history.ts"
 import type { Schedule } from "../../sim/machines/schedule.ts";
 import type { Outcome, Request } from "../../sim/modules/http.ts";
 import { answerFacts } from "../../sim/world/answer-facts.ts";
-import { HttpClient, type Reply } from "../../sim/world/http-client.ts";
+import { createHttpClient, type Reply } from "../../sim/world/http-client.ts";
 import type { ItemName, RequestView, VerdictView } from "../protocol.ts";
 import type { Narrate, SystemImplementation } from "./implementation.ts";
 import { judgeBuyerHistory } from "./judge.ts";
@@ -31,144 +31,147 @@ export interface BuyerRequest {
   trace?: readonly string[];
 }
 
-export class Buyers {
-  #verdict: VerdictView = judgeBuyerHistory([]);
+export function createBuyers(schedule: Schedule, narrate: Narrate, system: SystemImplementation) {
+  let lastVerdict: VerdictView = judgeBuyerHistory([]);
   /** The unanswered requests of the person using the page, keyed by their HTTP request objects. */
-  readonly pending = new Map<object, BuyerRequest>();
-  readonly #http: HttpClient;
-  readonly #narrate: Narrate;
-  readonly #system: SystemImplementation;
-  readonly #outdatedLookUps = new Set<number>();
+  const pending = new Map<object, BuyerRequest>();
+  const outdatedLookUps = new Set<number>();
   /** The requests that are passed to the checkers. After a violation, only the requests that prove it are kept. */
-  readonly #history = new Set<BuyerRequest>();
-  readonly #recentRequestsBySender: Record<Sender, BuyerRequest[]> = { visitor: [], crowd: [] };
+  const history = new Set<BuyerRequest>();
+  const recentBySender: Record<Sender, BuyerRequest[]> = { visitor: [], crowd: [] };
   /** The indexes of the automatic buyers whose shopping loops are running. */
-  readonly #activeBuyers = new Set<number>();
+  const activeBuyers = new Set<number>();
   /** The number of the newest order that was confirmed to the visitor. */
-  newestOrderNumber: number | undefined;
-  #crowdSize = 0;
-  #lastId = 0;
-  #answerCount = 0;
-  #answerCountAtLastCheck = 0;
+  let newestOrderNumber: number | undefined;
+  let crowdSize = 0;
+  let lastId = 0;
+  let answerCount = 0;
+  let answerCountAtLastCheck = 0;
+  const http = createHttpClient(schedule);
 
-  constructor(schedule: Schedule, narrate: Narrate, system: SystemImplementation) {
-    this.#http = new HttpClient(schedule);
-    this.#narrate = narrate;
-    this.#system = system;
-  }
-
-  /** The hint does not wait for the next check, because stock can be taken again after the last answer. */
-  get verdict(): VerdictView {
-    const verdict = this.#verdict;
-    if (verdict.kind !== "holds" || !this.#system.doubled?.size) return verdict;
-    return { ...verdict, text: `${verdict.text} But a purchase has taken stock twice: look the item up.` };
-  }
-
-  get crowdSize(): number {
-    return this.#crowdSize;
-  }
-
-  setCrowd(size: number): void {
-    this.#crowdSize = size;
-    if (size === 0 && this.#answerCount > this.#answerCountAtLastCheck) this.#checkHistory();
-    for (let buyer = 0; buyer < size; buyer++)
-      if (!this.#activeBuyers.has(buyer)) void this.#runBuyerLoop(buyer);
-  }
-
-  async #runBuyerLoop(buyer: number): Promise<void> {
+  async function runBuyerLoop(buyer: number): Promise<void> {
     // Each buyer has its own seeded random generator, so that it pauses for the same times in each of the two systems
     // that the playground compares.
     const random = seededRandom(buyer);
-    this.#activeBuyers.add(buyer);
-    await this.#http.wait((random() * maxBuyerPauseMs) / 4);
-    while (buyer < this.#crowdSize) {
-      await this.lookUp("Rope", "crowd");
-      await this.buy("Rope", 1, "crowd");
-      await this.#http.wait(random() * maxBuyerPauseMs);
+    activeBuyers.add(buyer);
+    await http.wait((random() * maxBuyerPauseMs) / 4);
+    while (buyer < crowdSize) {
+      await lookUp("Rope", "crowd");
+      await buy("Rope", 1, "crowd");
+      await http.wait(random() * maxBuyerPauseMs);
     }
-    this.#activeBuyers.delete(buyer);
+    activeBuyers.delete(buyer);
   }
 
-  lookUp(item: ItemName, by: Sender = "visitor"): Promise<void> {
-    const asked = { client: ++this.#lastId, op: "read", item } as const;
-    return this.#send(by, asked, { method: "GET", url: `/${playgroundMarket.resource}/${item}` });
+  function lookUp(item: ItemName, by: Sender = "visitor"): Promise<void> {
+    const asked = { client: ++lastId, op: "read", item } as const;
+    return send(by, asked, { method: "GET", url: `/${playgroundMarket.resource}/${item}` });
   }
 
-  buy(item: ItemName, quantity: number, by: Sender = "visitor"): Promise<void> {
-    const asked = { client: ++this.#lastId, op: "order", side: "buy", item, quantity } as const;
+  function buy(item: ItemName, quantity: number, by: Sender = "visitor"): Promise<void> {
+    const asked = { client: ++lastId, op: "order", side: "buy", item, quantity } as const;
     // `reference` lets the playground find the order in the replicas' logs. Neither simulated system uses it to detect
     // duplicates.
     const body = JSON.stringify({ name: item, quantity, reference: `${asked.client}` });
     const headers = { "content-type": "application/json" };
-    return this.#send(by, asked, { method: "POST", url: "/orders", headers, body });
+    return send(by, asked, { method: "POST", url: "/orders", headers, body });
   }
 
-  /** Asks for the visitor's newest confirmed order, if there is one. */
-  async queryNewestOrder(): Promise<void> {
-    const number = this.newestOrderNumber;
-    if (number === undefined) return;
-    const asked = { client: ++this.#lastId, op: "query", number } as const;
-    await this.#send("visitor", asked, { method: "GET", url: `/orders/${number}` });
-  }
-
-  async #send(by: Sender, asked: Omit<Operation, "start" | "end" | "status">, http: Request): Promise<void> {
-    const start = this.#http.nowNs;
+  async function send(
+    by: Sender,
+    asked: Omit<Operation, "start" | "end" | "status">,
+    sent: Request,
+  ): Promise<void> {
+    const start = http.nowNs;
     const request: BuyerRequest = { by, operation: { ...asked, start, end: null, status: null } };
-    keepNewest(this.#recentRequestsBySender[by], request, maxShownRequestsPerSender);
-    if (this.verdict.kind !== "broken") this.#history.add(request);
-    if (by === "visitor") this.pending.set(http, request);
-    const outcome = await this.#http.request(addressOf("frontend-1").port, http, timeoutMs);
-    this.pending.delete(http);
-    const end = this.#http.nowNs;
+    keepNewest(recentBySender[by], request, maxShownRequestsPerSender);
+    if (lastVerdict.kind !== "broken") history.add(request);
+    if (by === "visitor") pending.set(sent, request);
+    const outcome = await http.request(addressOf("frontend-1").port, sent, timeoutMs);
+    pending.delete(sent);
+    const end = http.nowNs;
     const isDecided = outcome.kind === "reply" && outcome.status < 500;
     const { text, ...facts } = isDecided
       ? readReply(asked.op, outcome)
       : { text: failureText(asked.op, outcome) };
     request.answer = { text, isOk: isDecided && outcome.status === 200, tookMs: (end - start) / 1e6 };
-    this.#narrate(`A buyer is told: “${text}”.`, { processes: ["frontend-1"], part: "requests" });
+    narrate(`A buyer is told: “${text}”.`, { processes: ["frontend-1"], part: "requests" });
     if (isDecided) {
       request.operation = { ...request.operation, ...facts, end, status: outcome.status };
-      if (asked.op === "read" && isFromCache(outcome)) this.#noteIfOutdated(request.operation);
+      if (asked.op === "read" && isFromCache(outcome)) noteIfOutdated(request.operation);
       if (by === "visitor" && asked.op === "order")
-        this.newestOrderNumber = request.operation.number ?? this.newestOrderNumber;
+        newestOrderNumber = request.operation.number ?? newestOrderNumber;
       if (
-        ++this.#answerCount >= this.#answerCountAtLastCheck * growthBetweenChecks ||
+        ++answerCount >= answerCountAtLastCheck * growthBetweenChecks ||
         by === "visitor" ||
-        this.#crowdSize === 0
+        crowdSize === 0
       )
-        this.#checkHistory();
-    } else if (asked.op !== "order" || hadNoEffect(outcome)) this.#history.delete(request);
+        checkHistory();
+    } else if (asked.op !== "order" || hadNoEffect(outcome)) history.delete(request);
   }
 
-  #noteIfOutdated({ client, item, value }: Operation): void {
-    const stock = this.#system.stock().find((each) => each.item === item);
-    if (stock !== undefined && stock.quantity !== value?.quantity) this.#outdatedLookUps.add(client);
+  function noteIfOutdated({ client, item, value }: Operation): void {
+    const stock = system.stock().find((each) => each.item === item);
+    if (stock !== undefined && stock.quantity !== value?.quantity) outdatedLookUps.add(client);
   }
 
-  #checkHistory(): void {
-    if (this.verdict.kind === "broken") return;
-    this.#answerCountAtLastCheck = this.#answerCount;
-    const operations = [...this.#history].map(({ operation }) => operation);
+  function checkHistory(): void {
+    if (lastVerdict.kind === "broken") return;
+    answerCountAtLastCheck = answerCount;
+    const operations = [...history].map(({ operation }) => operation);
     const verdict = judgeBuyerHistory(
       operations.filter(({ op, end }) => op === "order" || end !== null),
-      { doubled: this.#system.doubled, outdated: this.#outdatedLookUps },
+      { doubled: system.doubled, outdated: outdatedLookUps },
     );
-    this.#verdict = verdict;
+    lastVerdict = verdict;
     if (verdict.kind !== "broken") return;
-    for (const request of this.#history)
-      if (!verdict.requests.includes(request.operation.client)) this.#history.delete(request);
+    for (const request of history)
+      if (!verdict.requests.includes(request.operation.client)) history.delete(request);
   }
 
-  view(): readonly RequestView[] {
-    const evidence = this.verdict.kind === "broken" ? this.#history : [];
-    const requests = new Set([
-      ...evidence,
-      ...this.#recentRequestsBySender.visitor,
-      ...this.#recentRequestsBySender.crowd,
-    ]);
-    return [...requests].map(toRequestView).sort((a, b) => a.id - b.id);
-  }
+  return {
+    buy,
+    lookUp,
+    get newestOrderNumber() {
+      return newestOrderNumber;
+    },
+    pending,
+
+    /** The hint does not wait for the next check, because stock can be taken again after the last answer. */
+    get verdict(): VerdictView {
+      if (lastVerdict.kind !== "holds" || !system.doubled?.size) return lastVerdict;
+      return {
+        ...lastVerdict,
+        text: `${lastVerdict.text} But a purchase has taken stock twice: look the item up.`,
+      };
+    },
+
+    get crowdSize(): number {
+      return crowdSize;
+    },
+
+    setCrowd(size: number): void {
+      crowdSize = size;
+      if (size === 0 && answerCount > answerCountAtLastCheck) checkHistory();
+      for (let buyer = 0; buyer < size; buyer++) if (!activeBuyers.has(buyer)) void runBuyerLoop(buyer);
+    },
+
+    /** Asks for the visitor's newest confirmed order, if there is one. */
+    async queryNewestOrder(): Promise<void> {
+      const number = newestOrderNumber;
+      if (number === undefined) return;
+      const asked = { client: ++lastId, op: "query", number } as const;
+      await send("visitor", asked, { method: "GET", url: `/orders/${number}` });
+    },
+
+    view(): readonly RequestView[] {
+      const evidence = lastVerdict.kind === "broken" ? history : [];
+      const requests = new Set([...evidence, ...recentBySender.visitor, ...recentBySender.crowd]);
+      return [...requests].map(toRequestView).sort((a, b) => a.id - b.id);
+    },
+  };
 }
+export type Buyers = ReturnType<typeof createBuyers>;
 
 function toRequestView({ by, operation, answer, trace = [] }: BuyerRequest): RequestView {
   const { client, start } = operation;

@@ -14,7 +14,7 @@ import { Cache, itemKey } from "../../../published/tiers/cache.ts";
 import { createCodecs } from "../../../published/wires/all.ts";
 import { assert, present } from "../../../src/lib/assert.ts";
 import type { ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
-import { dataDirectory, StoredFile } from "../../sim/course/stored-file.ts";
+import { dataDirectory, type StoredFile, storedFile } from "../../sim/course/stored-file.ts";
 import { simulatedClusterName as cluster } from "../../sim/modules/net.ts";
 import { removeTextFile } from "../../sim/modules/text-files.ts";
 import {
@@ -27,7 +27,7 @@ import {
   type SystemView,
 } from "../protocol.ts";
 import type { Narrate, ProcessStatuses, SystemImplementation } from "./implementation.ts";
-import { createMessageLabeller, type PublishedMessageLabeller } from "./published-messages.ts";
+import { createMessageLabeller } from "./published-messages.ts";
 import {
   addressOf,
   leaderProcessNames,
@@ -44,96 +44,23 @@ export const publishedDesigns = {
 } as const;
 export type PublishedDesign = keyof typeof publishedDesigns;
 
-export class PublishedProtocol implements SystemImplementation {
-  readonly title: string;
-  readonly engine = "course";
-  readonly #protocol: PublishedDesign;
-  readonly #labeller: PublishedMessageLabeller;
-  readonly #orderFiles = new Map<ProcessName, StoredFile<CourseOrder>>();
-  readonly #catalogFiles = new Map<ProcessName, StoredFile<CourseItem>>();
-  #frontendCache: Cache | undefined;
+export function createPublishedProtocol(protocol: PublishedDesign, narrate: Narrate): SystemImplementation {
+  const orderFiles = new Map<ProcessName, StoredFile<CourseOrder>>();
+  const catalogFiles = new Map<ProcessName, StoredFile<CourseItem>>();
+  let frontendCache: Cache | undefined;
+  const orders = namesOf("order").map(addressOf);
+  const codecs = (name: ProcessName) =>
+    createCodecs(protocol, playgroundMarket, addressOf(name), orders, servedWire(protocol, false));
+  for (const name of namesOf("order")) orderFiles.set(name, storedFile(name, codecs(name).orderFile));
+  for (const name of namesOf("catalog")) catalogFiles.set(name, storedFile(name, codecs(name).catalogFile));
+  const labeller = createMessageLabeller(protocol === "asterix", codecs("frontend-1").http, narrate);
 
-  constructor(protocol: PublishedDesign, narrate: Narrate) {
-    this.title = publishedDesigns[protocol].title;
-    this.#protocol = protocol;
-    const orders = this.#namesOf("order").map(addressOf);
-    const codecs = (name: ProcessName) =>
-      createCodecs(protocol, playgroundMarket, addressOf(name), orders, servedWire(protocol, false));
-    for (const name of this.#namesOf("order"))
-      this.#orderFiles.set(name, new StoredFile(name, codecs(name).orderFile));
-    for (const name of this.#namesOf("catalog"))
-      this.#catalogFiles.set(name, new StoredFile(name, codecs(name).catalogFile));
-    this.#labeller = createMessageLabeller(protocol === "asterix", codecs("frontend-1").http, narrate);
+  function namesOf(role: "order" | "catalog"): readonly ProcessName[] {
+    return publishedDesigns[protocol].names.filter((name) => roleOf(name) === role);
   }
 
-  #namesOf(role: "order" | "catalog"): readonly ProcessName[] {
-    return publishedDesigns[this.#protocol].names.filter((name) => roleOf(name) === role);
-  }
-
-  get doubled(): ReadonlySet<number> {
-    return this.#labeller.requestsAppliedTwice;
-  }
-
-  async start(name: ProcessName, host: ProcessHost): Promise<RunningProcess> {
-    const listen = addressOf(name);
-    const servers = {
-      frontend: addressOf("frontend-1"),
-      orders: this.#namesOf("order").map(addressOf),
-      catalogs: this.#namesOf("catalog").map(addressOf),
-    };
-    const shop = {
-      log: "course",
-      protocol: this.#protocol,
-      cluster,
-      market: playgroundMarket,
-      ...servers,
-    } as const;
-    const common = { ...shop, name, id: listen.id, directory: dataDirectory(name) };
-    const role = roleOf(name);
-    if (role === "catalog")
-      return await startCourseCatalog({ role, ...common }, host, (change) =>
-        this.#labeller.noteTrade(change),
-      );
-    if (role === "order") return await startCourseOrder({ role, ...common }, host);
-    const cache = playgroundMarket.items.length;
-    const frontend = await startCourseFrontend({ role, ...common, listen, cache }, host);
-    assert(frontend.cache instanceof Cache, "the cache is in memory");
-    this.#frontendCache = frontend.cache;
-    return frontend;
-  }
-
-  exited(name: ProcessName): void {
-    if (name === "frontend-1") this.#frontendCache = undefined;
-  }
-
-  wipe(name: ProcessName): void {
-    const file = this.#orderFiles.get(name);
-    if (file !== undefined) removeTextFile(file.path);
-  }
-
-  describeHttp(message: SentHttp): FrameDescription {
-    return this.#labeller.describe(message);
-  }
-
-  leader(statuses: ProcessStatuses): ProcessName | undefined {
-    const id = statuses.get("frontend-1")?.leader;
-    return replicaNames.find((name) => addressOf(name).id === id);
-  }
-
-  cache(): CacheView {
-    const items = playgroundMarket.items.flatMap(({ name }) => {
-      const cached = this.#frontendCache?.peek(itemKey(name));
-      return cached?.kind === "item" ? [{ item: name, quantity: cached.item.quantity }] : [];
-    });
-    return { items, lease: undefined };
-  }
-
-  log(process: ProcessName): LogView {
-    return { process, entries: this.#entries(process), electionTimer: undefined };
-  }
-
-  #entries(name: ProcessName): readonly EntryView[] {
-    const { rows } = present(this.#orderFiles.get(name), name);
+  function entriesOf(name: ProcessName): readonly EntryView[] {
+    const { rows } = present(orderFiles.get(name), name);
     const skipped = Math.max(0, rows.length - logRowsMax);
     return rows.slice(skipped).map(({ number, quantity, name: item, reference }, i) => {
       const label = `order #${number}: ${quantity} ${item}`;
@@ -148,22 +75,79 @@ export class PublishedProtocol implements SystemImplementation {
     });
   }
 
-  stock(): readonly StockView[] {
-    // The playground's stock only falls, so the lowest figure is the newest, also if one of Pygmy's catalogs is down.
-    const rows = this.catalogs().flatMap(({ stock }) => stock);
-    return Array.from(
-      Map.groupBy(rows, ({ item }) => item),
-      ([item, copies]) => ({
-        item,
-        quantity: Math.min(...copies.map(({ quantity }) => quantity)),
-      }),
-    );
-  }
-
-  catalogs(): SystemView["catalogs"] {
-    return Array.from(this.#catalogFiles, ([process, { rows }]) => {
+  function catalogs(): SystemView["catalogs"] {
+    return Array.from(catalogFiles, ([process, { rows }]) => {
       const items = rows.length > 0 ? rows : playgroundMarket.items;
       return { process, stock: items.map(({ name, quantity }) => ({ item: name, quantity })) };
     });
   }
+
+  return {
+    title: publishedDesigns[protocol].title,
+    engine: "course",
+    doubled: labeller.requestsAppliedTwice,
+    catalogs,
+
+    async start(name: ProcessName, host: ProcessHost): Promise<RunningProcess> {
+      const listen = addressOf(name);
+      const servers = {
+        frontend: addressOf("frontend-1"),
+        orders,
+        catalogs: namesOf("catalog").map(addressOf),
+      };
+      const shop = { log: "course", protocol, cluster, market: playgroundMarket, ...servers } as const;
+      const common = { ...shop, name, id: listen.id, directory: dataDirectory(name) };
+      const role = roleOf(name);
+      if (role === "catalog")
+        return await startCourseCatalog({ role, ...common }, host, (change) => labeller.noteTrade(change));
+      if (role === "order") return await startCourseOrder({ role, ...common }, host);
+      const cache = playgroundMarket.items.length;
+      const frontend = await startCourseFrontend({ role, ...common, listen, cache }, host);
+      assert(frontend.cache instanceof Cache, "the cache is in memory");
+      frontendCache = frontend.cache;
+      return frontend;
+    },
+
+    exited(name: ProcessName): void {
+      if (name === "frontend-1") frontendCache = undefined;
+    },
+
+    wipe(name: ProcessName): void {
+      const file = orderFiles.get(name);
+      if (file !== undefined) removeTextFile(file.path);
+    },
+
+    describeHttp(message: SentHttp): FrameDescription {
+      return labeller.describe(message);
+    },
+
+    leader(statuses: ProcessStatuses): ProcessName | undefined {
+      const id = statuses.get("frontend-1")?.leader;
+      return replicaNames.find((name) => addressOf(name).id === id);
+    },
+
+    cache(): CacheView {
+      const items = playgroundMarket.items.flatMap(({ name }) => {
+        const cached = frontendCache?.peek(itemKey(name));
+        return cached?.kind === "item" ? [{ item: name, quantity: cached.item.quantity }] : [];
+      });
+      return { items, lease: undefined };
+    },
+
+    log(process: ProcessName): LogView {
+      return { process, entries: entriesOf(process), electionTimer: undefined };
+    },
+
+    stock(): readonly StockView[] {
+      // The playground's stock only falls, so the lowest figure is the newest, also if one of Pygmy's catalogs is down.
+      const rows = catalogs().flatMap(({ stock }) => stock);
+      return Array.from(
+        Map.groupBy(rows, ({ item }) => item),
+        ([item, copies]) => ({
+          item,
+          quantity: Math.min(...copies.map(({ quantity }) => quantity)),
+        }),
+      );
+    },
+  };
 }

@@ -3,7 +3,7 @@
  * and the timed actions affect it, not the step size in which time advances, nor calls of `view`.
  */
 import { type Action, type PlaygroundView, type SystemName, seekMsMax } from "../protocol.ts";
-import { Bazaar } from "./bazaar.ts";
+import { createBazaar } from "./bazaar.ts";
 import {
   checkAction,
   encodeLink,
@@ -13,10 +13,10 @@ import {
   runMicrosecondsMax,
   type TimedAction,
 } from "./link.ts";
-import { PublishedProtocol, publishedDesigns } from "./published.ts";
+import { createPublishedProtocol, publishedDesigns } from "./published.ts";
 import { leaderProcessNames } from "./shop.ts";
 import { stories } from "./stories.ts";
-import { StoryPlayer } from "./story-player.ts";
+import { createStoryPlayer, type StoryPlayer } from "./story-player.ts";
 import { networkConditions, SimulatedSystem } from "./system.ts";
 
 /**
@@ -46,15 +46,11 @@ export class PlaygroundRun {
     this.#record = record;
     const design = (record.story && stories[record.story].design) ?? "asterix";
     this.#systems = {
-      bazaar: new SimulatedSystem(
-        record.seed,
-        leaderProcessNames,
-        (processes, narrate) => new Bazaar(processes, narrate),
+      bazaar: new SimulatedSystem(record.seed, leaderProcessNames, (processes, narrate) =>
+        createBazaar(processes, narrate),
       ),
-      published: new SimulatedSystem(
-        record.seed,
-        publishedDesigns[design].names,
-        (_, narrate) => new PublishedProtocol(design, narrate),
+      published: new SimulatedSystem(record.seed, publishedDesigns[design].names, (_, narrate) =>
+        createPublishedProtocol(design, narrate),
       ),
     };
   }
@@ -72,7 +68,7 @@ export class PlaygroundRun {
 
   async start(): Promise<void> {
     for (const system of Object.values(this.#systems)) await system.start();
-    this.#story = this.#record.story && new StoryPlayer(this.#record.story, this.#systems);
+    this.#story = this.#record.story && createStoryPlayer(this.#record.story, this.#systems);
     this.#replayDueActions();
   }
 
@@ -104,7 +100,7 @@ export class PlaygroundRun {
     const isBusy = systems.some(({ buyers }) => buyers.pending.size >= maxPendingUserRequests);
     if (isBusy && (kind === "buy" || kind === "look-up" || kind === "query"))
       return `${maxPendingUserRequests} of your requests are unanswered. Let some time pass before the next.`;
-    const state = this.#story?.state ?? "ended";
+    const state = this.#story?.state() ?? "ended";
     if (kind === "query" && systems.every(({ buyers }) => buyers.newestOrderNumber === undefined))
       return "None of your orders has been confirmed, so there is none to ask for. Buy something first.";
     if (kind !== "next-step" || state === "waiting") return undefined;
@@ -114,7 +110,7 @@ export class PlaygroundRun {
   #applyAction(action: Action): void {
     this.#actions.push({ atUs: this.#nowUs, action });
     if (action.kind === "next-step") return this.#story?.beginStep(this.#nowUs / 1_000);
-    if (this.#story?.state !== "ended") this.#story = undefined;
+    if (this.#story?.state() !== "ended") this.#story = undefined;
     for (const system of Object.values(this.#systems)) {
       system.onNarration = undefined;
       system.act(action);
@@ -148,9 +144,9 @@ export class PlaygroundRun {
    */
   get #runningSystems(): readonly SimulatedSystem[] {
     const story = this.#story;
-    return story === undefined || story.state === "ended"
+    return story === undefined || story.state() === "ended"
       ? Object.values(this.#systems)
-      : story.systemsStillInStep;
+      : story.systemsStillInStep();
   }
 
   async advance(ms: number, stopsAtMessage = false, stopsAtSentence = false): Promise<void> {
@@ -208,7 +204,7 @@ export class PlaygroundRun {
       if (this.#isReplaying) this.#replayDueActions(true);
       const systems = this.#runningSystems;
       if (systems.length === 0) return false;
-      const story = this.#story?.state === "running" ? this.#story : undefined;
+      const story = this.#story?.state() === "running" ? this.#story : undefined;
       const tickUs = story === undefined ? runMicrosecondsMax : this.#nextTickUs;
       const replayUs = this.#isReplaying
         ? (this.#nextRecordedAction?.atUs ?? this.#record.untilUs)
@@ -223,7 +219,7 @@ export class PlaygroundRun {
   }
 
   #shouldKeepAdvancing(story: StoryPlayer | undefined): boolean {
-    if (!this.#isReplaying) return story === undefined || story.state === "running";
+    if (!this.#isReplaying) return story === undefined || story.state() === "running";
     this.#replayDueActions();
     return this.#isReplaying;
   }

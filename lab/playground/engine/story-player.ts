@@ -32,88 +32,84 @@ function newProgress(name: SystemName, system: SimulatedSystem): SystemProgress 
   return { name, scene, narration: [], pending, script: undefined };
 }
 
-export class StoryPlayer {
-  readonly #storyName: StoryName;
-  readonly #progressBySystem: Readonly<Record<SystemName, SystemProgress>>;
+export function createStoryPlayer(
+  storyName: StoryName,
+  systems: Readonly<Record<SystemName, SimulatedSystem>>,
+) {
+  const { steps, reasons, introduction, assumption } = stories[storyName];
+  const bazaar = newProgress("bazaar", systems.bazaar);
+  const published = newProgress("published", systems.published);
   /** When each step so far began. */
-  readonly #beganMs: number[] = [];
-
-  constructor(name: StoryName, { bazaar, published }: Readonly<Record<SystemName, SimulatedSystem>>) {
-    this.#storyName = name;
-    this.#progressBySystem = {
-      bazaar: newProgress("bazaar", bazaar),
-      published: newProgress("published", published),
-    };
-  }
+  const beganMs: number[] = [];
 
   /** The systems that have not finished the current step. */
-  get systemsStillInStep(): readonly SimulatedSystem[] {
-    return Object.values(this.#progressBySystem).flatMap(({ script, scene }) =>
-      script === undefined ? [] : [scene.system],
-    );
+  function systemsStillInStep(): readonly SimulatedSystem[] {
+    return [bazaar, published].flatMap(({ script, scene }) => (script === undefined ? [] : [scene.system]));
   }
 
-  get state(): StoryView["state"] {
-    if (this.systemsStillInStep.length > 0) return "running";
-    return this.#beganMs.length < stories[this.#storyName].steps.length ? "waiting" : "ended";
+  function state(): StoryView["state"] {
+    if (systemsStillInStep().length > 0) return "running";
+    return beganMs.length < steps.length ? "waiting" : "ended";
   }
 
-  get sentenceCount(): number {
-    const { bazaar, published } = this.#progressBySystem;
-    return bazaar.narration.length + published.narration.length;
-  }
-
-  /** The step's script first runs at the next tick, so that each moment of a story belongs to only one step. */
-  beginStep(nowMs: number): void {
-    const step = present(stories[this.#storyName].steps[this.#beganMs.length], "a next step");
-    this.#beganMs.push(nowMs);
-    for (const part of Object.values(this.#progressBySystem)) {
-      part.scene.system.onNarration = (text, about) => {
-        if (about.part !== "cache" || step.concernsCache) part.scene.say(text, about);
-      };
-      part.script = step.play(part.scene);
-    }
-  }
-
-  /**
-   * Advances the story's script (a generator) in each of the two simulated systems, up to its next `yield`. Call it
-   * after each simulated millisecond of a story step.
-   */
-  tick(nowMs: number): void {
-    const step = this.#beganMs.length - 1;
-    assert(nowMs - (this.#beganMs[step] ?? 0) < stepMsMax, "a story's step ends in time");
-    for (const part of Object.values(this.#progressBySystem)) {
-      if (part.script?.next().done) this.#endStep(part);
-      for (const { wording, about } of part.pending.splice(0)) {
-        const text = typeof wording === "string" ? wording : wording();
-        if (text === undefined) part.pending.push({ wording, about });
-        else if (!part.narration.some((said) => said.step === step && said.text === text))
-          part.narration.push({ text, step, atMs: nowMs, about });
-      }
-    }
-  }
-
-  #endStep(part: SystemProgress): void {
+  function endStep(part: SystemProgress): void {
     const { system, say } = part.scene;
-    const { steps, reasons } = stories[this.#storyName];
     part.script = undefined;
     system.onNarration = undefined;
-    if (this.#beganMs.length < steps.length) return;
+    if (beganMs.length < steps.length) return;
     for (const text of reasons[part.name][system.buyers.verdict.kind] ?? [])
       say(text, { processes: [], part: "verdict" });
   }
 
-  view(): StoryView {
-    const { steps, introduction, assumption } = stories[this.#storyName];
-    const { bazaar, published } = this.#progressBySystem;
-    return {
-      name: this.#storyName,
-      introduction,
-      assumption,
-      state: this.state,
-      begun: this.#beganMs.length,
-      steps: steps.map(({ title }, i) => ({ title, beganMs: this.#beganMs[i] })),
-      narration: { bazaar: [...bazaar.narration], published: [...published.narration] },
-    };
-  }
+  return {
+    state,
+    systemsStillInStep,
+
+    get sentenceCount(): number {
+      return bazaar.narration.length + published.narration.length;
+    },
+
+    /** The step's script first runs at the next tick, so that each moment of a story belongs to only one step. */
+    beginStep(nowMs: number): void {
+      const step = present(steps[beganMs.length], "a next step");
+      beganMs.push(nowMs);
+      for (const part of [bazaar, published]) {
+        part.scene.system.onNarration = (text, about) => {
+          if (about.part !== "cache" || step.concernsCache) part.scene.say(text, about);
+        };
+        part.script = step.play(part.scene);
+      }
+    },
+
+    /**
+     * Advances the story's script (a generator) in each of the two simulated systems, up to its next `yield`. Call it
+     * after each simulated millisecond of a story step.
+     */
+    tick(nowMs: number): void {
+      const step = beganMs.length - 1;
+      assert(nowMs - (beganMs[step] ?? 0) < stepMsMax, "a story's step ends in time");
+      for (const part of [bazaar, published]) {
+        if (part.script?.next().done) endStep(part);
+        for (const { wording, about } of part.pending.splice(0)) {
+          const text = typeof wording === "string" ? wording : wording();
+          if (text === undefined) part.pending.push({ wording, about });
+          else if (!part.narration.some((said) => said.step === step && said.text === text))
+            part.narration.push({ text, step, atMs: nowMs, about });
+        }
+      }
+    },
+
+    view(): StoryView {
+      return {
+        name: storyName,
+        introduction,
+        assumption,
+        state: state(),
+        begun: beganMs.length,
+        steps: steps.map(({ title }, i) => ({ title, beganMs: beganMs[i] })),
+        narration: { bazaar: [...bazaar.narration], published: [...published.narration] },
+      };
+    },
+  };
 }
+export type StoryPlayer = ReturnType<typeof createStoryPlayer>;

@@ -8,7 +8,7 @@ import type { Machine } from "../../sim/machines/machine.ts";
 import { describeProcesses, type ProcessEvents, SimProcess } from "../../sim/world/process.ts";
 import { World } from "../../sim/world/world.ts";
 import type { Action, LinkView, ProcessName, ProcessTarget, SystemView } from "../protocol.ts";
-import { Buyers } from "./buyers.ts";
+import { type Buyers, createBuyers } from "./buyers.ts";
 import type { Narrate, Processes, SystemImplementation } from "./implementation.ts";
 import { addressOf, playgroundMarket, roleOf } from "./shop.ts";
 import { createTimeline, type Timeline } from "./timeline.ts";
@@ -53,7 +53,7 @@ export class SimulatedSystem {
     this.#names = names;
     this.#processes = new Map(names.map((name) => [name, this.#newProcess(name)]));
     this.implementation = implement(this.#processes, narrate);
-    this.buyers = new Buyers(schedule, narrate, this.implementation);
+    this.buyers = createBuyers(schedule, narrate, this.implementation);
     this.traffic = new Traffic(network, this.implementation, (name) => this.#refreshStatus(name));
     this.#timeline = createTimeline(
       schedule,

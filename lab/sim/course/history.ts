@@ -17,7 +17,7 @@ import { judgeBySearch } from "../world/judge.ts";
 import { describeProcesses } from "../world/process.ts";
 import type { FaultModel } from "../world/task.ts";
 import { PromiseBroken, type SimulatedRun, type SimulatedRunOptions, type World } from "../world/world.ts";
-import { CourseCluster } from "./cluster.ts";
+import { createCourseCluster } from "./cluster.ts";
 import { expectations } from "./expectations.ts";
 import { drawFaultProfile } from "./faults.ts";
 import { createCourseShoppers } from "./shoppers.ts";
@@ -53,7 +53,7 @@ export function createCourseRun(
 ): SimulatedRun {
   const { schedule } = world;
   const { orderNumbers } = expectations[protocol];
-  const cluster = new CourseCluster(world.network, protocol, simulatedMarket);
+  const cluster = createCourseCluster(world.network, protocol, simulatedMarket);
   const nemesis = new Nemesis(cluster, drawFaultProfile(cluster, model));
   const strikeChance = schedule.pick([0.1, 0.4]);
   const clients = createCourseShoppers(schedule, {

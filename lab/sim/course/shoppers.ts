@@ -10,7 +10,7 @@ import type { Operation } from "../../check/history.ts";
 import type { Schedule } from "../machines/schedule.ts";
 import type { Request } from "../modules/http.ts";
 import { answerFacts } from "../world/answer-facts.ts";
-import { HttpClient } from "../world/http-client.ts";
+import { createHttpClient } from "../world/http-client.ts";
 import { referenceOfClient } from "../world/order-effects.ts";
 import type { PlannedRequest } from "./workload.ts";
 
@@ -41,7 +41,7 @@ const expectedStatuses: Readonly<Record<string, readonly number[]>> = {
 
 export function createCourseShoppers(schedule: Schedule, options: CourseShoppersOptions) {
   const { resource, items, port } = options;
-  const http = new HttpClient(schedule);
+  const http = createHttpClient(schedule);
   const history: Operation[] = [];
   const answeredAt: number[] = [];
   const knownOrderNumbers = new Set<number>();

@@ -6,26 +6,25 @@ import { textAt } from "../modules/text-files.ts";
 
 export const dataDirectory = (server: string): string => `/${server}`;
 
-export class StoredFile<Row extends Fields> {
-  readonly path: string;
-  readonly #codec: FileCodec<Row>;
-  #text = "";
-  #rows: readonly Row[] = [];
+export function storedFile<Row extends Fields>(server: string, codec: FileCodec<Row>) {
+  let knownText = "";
+  let knownRows: readonly Row[] = [];
+  const path = `${dataDirectory(server)}/${codec.name}`;
 
-  constructor(server: string, codec: FileCodec<Row>) {
-    this.path = `${dataDirectory(server)}/${codec.name}`;
-    this.#codec = codec;
-  }
+  return {
+    path,
 
-  /** Empty if there is no file. Only new text is decoded, because the playground asks for each picture. */
-  get rows(): readonly Row[] {
-    const text = textAt(this.path) ?? "";
-    if (text === this.#text) return this.#rows;
-    const isAppended = text.startsWith(this.#text);
-    const { rows, unreadable } = this.#codec.read(isAppended ? text.slice(this.#text.length) : text);
-    assert(unreadable === 0, `all of ${this.path} is readable`);
-    this.#text = text;
-    this.#rows = isAppended ? [...this.#rows, ...rows] : rows;
-    return this.#rows;
-  }
+    /** Empty if there is no file. Only new text is decoded, because the playground asks for each picture. */
+    get rows(): readonly Row[] {
+      const text = textAt(path) ?? "";
+      if (text === knownText) return knownRows;
+      const isAppended = text.startsWith(knownText);
+      const { rows, unreadable } = codec.read(isAppended ? text.slice(knownText.length) : text);
+      assert(unreadable === 0, `all of ${path} is readable`);
+      knownText = text;
+      knownRows = isAppended ? [...knownRows, ...rows] : rows;
+      return knownRows;
+    },
+  };
 }
+export type StoredFile<Row extends Fields> = ReturnType<typeof storedFile<Row>>;

@@ -62,12 +62,9 @@ export class Machine implements EventOwner {
 
   /** Start a process; all events of the previous one are dropped. */
   startProcess(): void {
-    this.generation++;
+    this.endProcess();
     this.#clockOffsetMs = 20 + this.schedule.random() * 80 - this.schedule.now * this.#rate;
     this.isRunning = true;
-    this.isPaused = false;
-    this.inbox.length = 0;
-    this.#delayedEventCount = 0;
   }
 
   /** End the process immediately. */

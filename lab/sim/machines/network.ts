@@ -46,19 +46,15 @@ const normalConditions: Readonly<NetworkConditions> = {
 const resendMs = 200;
 
 /** One direction of a connection; data arrives in order. */
-export class Channel {
-  readonly from: Machine;
-  readonly to: Machine;
+export const openChannel = (from: Machine, to: Machine) => ({
+  from,
+  to,
   /** Arrival time of the last message; later messages do not arrive earlier. */
-  lastArrivalMs = 0;
+  lastArrivalMs: 0,
   /** Messages that wait until a cut is healed. */
-  readonly blockedMessages: (() => void)[] = [];
-
-  constructor(from: Machine, to: Machine) {
-    this.from = from;
-    this.to = to;
-  }
-}
+  blockedMessages: [] as (() => void)[],
+});
+export type Channel = ReturnType<typeof openChannel>;
 
 export interface HttpRequest {
   readonly method: string;

@@ -8,6 +8,7 @@ import { enterWorld } from "../modules/clock.ts";
 import { mount, unmountAll } from "../modules/replica-disk.ts";
 import { SimDisk } from "./disk.ts";
 import { Machine } from "./machine.ts";
+import { Network } from "./network.ts";
 import { Schedule } from "./schedule.ts";
 
 let activeMachine: OneMachine | undefined;
@@ -25,7 +26,7 @@ export class OneMachine {
     this.machine = new Machine(this.schedule, { name: "order-1" });
     this.machine.startProcess();
     this.disk = new SimDisk(this.machine, "/order-1");
-    enterWorld(this.schedule);
+    enterWorld(new Network(this.schedule));
     unmountAll();
     mount(this.disk);
     activeMachine = this;

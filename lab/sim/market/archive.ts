@@ -52,88 +52,43 @@ function objectsIn(stored: Map<string, Uint8Array>, send: SendRequest): MarketOb
   };
 }
 
-export class SimArchive {
-  readonly #cluster: SimCluster;
-  readonly #stored = new Map<string, Uint8Array>();
-  /** How long a full copy takes. In some runs, the leader tries to trim its log several times before the first is done. */
-  readonly #fullCopyMs: number;
-  #newestCopy: Snapshot | undefined;
-  #outageEndsAt = 0;
-  /** Whether further outages may begin. */
-  hasOutages: boolean;
-
-  constructor(cluster: SimCluster, hasOutages: boolean) {
-    this.#cluster = cluster;
-    this.hasOutages = hasOutages;
-    this.#fullCopyMs = cluster.schedule.pick([100, 100, 2_000, 14_000]);
-    setArchiverStart((config, _, owner) => this.#startArchiver(config, owner));
-  }
-
-  get isReachable(): boolean {
-    return this.#cluster.schedule.now >= this.#outageEndsAt;
-  }
-
-  /** The index of the last entry that a restore would reach, or 0 before the first full copy. */
-  get restorableIndex(): number {
-    if (this.#stored.has("links/forked"))
-      throw new Error("a shipper has recorded a fork of the only history");
-    const copy = this.#newestCopy;
-    return copy === undefined ? 0 : (this.#segmentsAfter(copy).at(-1)?.last ?? copy.index);
-  }
-
-  /** Builds a database from the newest full copy and the segments that follow it. Takes no virtual time. */
-  async restore(): Promise<MemoryStore> {
-    const copy = present(this.#newestCopy, "a full copy");
-    const store = new MemoryStore();
-    const incoming = await store.beginCopy();
-    for (const table of Object.keys(rowFormats) as AppendOnlyTable[])
-      await incoming.add(table, await copy.rows(table, 0, Number.POSITIVE_INFINITY));
-    const state = snapshotState(copy);
-    await incoming.install(copy.index, copy.term, state);
-    const market = restoreMarket(state);
-    for (const segment of this.#segmentsAfter(copy)) {
-      const { entries } = await decodeSegment(segment, present(this.#stored.get(segment.key), segment.key));
-      for (const { index, term, payload } of entries) {
-        if (index <= store.flushed || payload.length === 0) continue;
-        const batch = decodeLogEntry(payload, index);
-        const known = await loadRowsForEntries({ store, market }, [{ batch }]);
-        store.append(index, term, apply(market, batch, known).rows);
-      }
-    }
-    return store;
-  }
-
-  get #segments(): readonly Segment[] {
-    return [...this.#stored.keys()].flatMap((key) => parseSegmentKey(key) ?? []);
-  }
-
-  #segmentsAfter({ index }: Snapshot): readonly Segment[] {
-    return contiguousSegmentsAfter(this.#segments, index);
-  }
-
+export function createArchive({ schedule, replicas }: SimCluster, hasOutages: boolean) {
+  const stored = new Map<string, Uint8Array>();
+  let newestCopy: Snapshot | undefined;
+  let outageEndsAt = 0;
   /** A request can fail before or after its effect. */
-  readonly #send: SendRequest = async (act) => {
-    const { schedule } = this.#cluster;
+  const send: SendRequest = async (act) => {
     const travel = async (): Promise<void> => {
-      if (this.hasOutages && this.isReachable && schedule.chance(outageChance))
-        this.#outageEndsAt = schedule.now + schedule.random() * outageMsMax;
+      if (self.hasOutages && self.isReachable && schedule.chance(outageChance))
+        outageEndsAt = schedule.now + schedule.random() * outageMsMax;
       await sleep(schedule.random() * requestMsMax);
-      if (!this.isReachable) throw new ArchiveFailure("the simulated storage does not answer");
+      if (!self.isReachable) throw new ArchiveFailure("the simulated storage does not answer");
     };
     await travel();
     const result = act();
     await travel();
     return result;
   };
+  /** How long a full copy takes. In some runs, the leader tries to trim its log several times before the first is done. */
+  const fullCopyMs = schedule.pick([100, 100, 2_000, 14_000]);
+  setArchiverStart((config, _, owner) => startArchiver(config, owner));
 
-  #startArchiver(config: ArchiveConfig, owner: ArchiverOwner): RunningArchiver {
+  function segments(): readonly Segment[] {
+    return [...stored.keys()].flatMap((key) => parseSegmentKey(key) ?? []);
+  }
+
+  function segmentsAfter({ index }: Snapshot): readonly Segment[] {
+    return contiguousSegmentsAfter(segments(), index);
+  }
+
+  function startArchiver(config: ArchiveConfig, owner: ArchiverOwner): RunningArchiver {
     // The checkers ask for the status outside the machine's events, so its clock is bound here.
     const machine = clock.currentMachine();
     const archiver = new Archiver(config, owner, {
-      objects: objectsIn(this.#stored, this.#send),
+      objects: objectsIn(stored, send),
       notes: objectsIn(new Map(), async (act) => act()),
       now: () => machine.clock,
-      runMaintenance: (run) => this.#maintain(run),
+      runMaintenance: (run) => maintain(run),
     });
     const timer = clock.setInterval(() => {
       void archiver.shipper.poll();
@@ -157,23 +112,60 @@ export class SimArchive {
   }
 
   /** Reports whether the archive restores the entry `through` and all segments, and takes a full copy if it does not. */
-  async #maintain({ through, report }: MaintenanceRun): Promise<void> {
+  async function maintain({ through, report }: MaintenanceRun): Promise<void> {
     const examine = async (): Promise<boolean> => {
-      const isRestorable = await this.#send(
-        () => this.restorableIndex >= Math.max(1, through, ...this.#segments.map(({ last }) => last)),
+      const isRestorable = await send(
+        () => self.restorableIndex >= Math.max(1, through, ...segments().map(({ last }) => last)),
       );
       report({ isRestorable, gaps: [] });
       return isRestorable;
     };
     if (await examine()) return;
-    const { schedule, replicas } = this.#cluster;
     const { process, disk } = schedule.pick(replicas);
     if (!process.isReady) throw new Error(`${process.name} cannot be copied, because it is down`);
     const copy = await disk.store.rows.openSnapshot();
-    await sleep(this.#fullCopyMs);
-    await this.#send(() => {
-      if (copy.index > (this.#newestCopy?.index ?? 0)) this.#newestCopy = copy;
+    await sleep(fullCopyMs);
+    await send(() => {
+      if (copy.index > (newestCopy?.index ?? 0)) newestCopy = copy;
     });
     await examine();
   }
+
+  const self = {
+    /** Whether further outages may begin. */
+    hasOutages,
+    get isReachable(): boolean {
+      return schedule.now >= outageEndsAt;
+    },
+
+    /** The index of the last entry that a restore would reach, or 0 before the first full copy. */
+    get restorableIndex(): number {
+      if (stored.has("links/forked")) throw new Error("a shipper has recorded a fork of the only history");
+      const copy = newestCopy;
+      return copy === undefined ? 0 : (segmentsAfter(copy).at(-1)?.last ?? copy.index);
+    },
+
+    /** Builds a database from the newest full copy and the segments that follow it. Takes no virtual time. */
+    async restore(): Promise<MemoryStore> {
+      const copy = present(newestCopy, "a full copy");
+      const store = new MemoryStore();
+      const incoming = await store.beginCopy();
+      for (const table of Object.keys(rowFormats) as AppendOnlyTable[])
+        await incoming.add(table, await copy.rows(table, 0, Number.POSITIVE_INFINITY));
+      const state = snapshotState(copy);
+      await incoming.install(copy.index, copy.term, state);
+      const market = restoreMarket(state);
+      for (const segment of segmentsAfter(copy)) {
+        const { entries } = await decodeSegment(segment, present(stored.get(segment.key), segment.key));
+        for (const { index, term, payload } of entries) {
+          if (index <= store.flushed || payload.length === 0) continue;
+          const batch = decodeLogEntry(payload, index);
+          const known = await loadRowsForEntries({ store, market }, [{ batch }]);
+          store.append(index, term, apply(market, batch, known).rows);
+        }
+      }
+      return store;
+    },
+  };
+  return self;
 }

@@ -7,7 +7,7 @@ import { type Operation, placesOrder } from "../../check/history.ts";
 import type { Schedule } from "../machines/schedule.ts";
 import type { Outcome, Request } from "../modules/http.ts";
 import type { Coverage } from "../world/coverage.ts";
-import { HttpClient } from "../world/http-client.ts";
+import { createHttpClient, type HttpClient } from "../world/http-client.ts";
 import type { SimCluster } from "./cluster.ts";
 import { KnownItems } from "./order-requests.ts";
 
@@ -66,7 +66,7 @@ export class Clients {
     this.schedule = schedule;
     this.coverage = coverage;
     this.ports = frontendPorts;
-    this.http = new HttpClient(schedule);
+    this.http = createHttpClient(schedule);
     this.#market = definition;
     this.events = events;
     for (const [i, { name, sku, priceMinor, quantity }] of definition.items.entries())

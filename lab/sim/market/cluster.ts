@@ -15,10 +15,9 @@ import { startCatalog } from "../../../src/processes/catalog/main.ts";
 import { startFrontend } from "../../../src/processes/frontend/main.ts";
 import { formatReplica } from "../../../src/processes/replica/format-replica.ts";
 import { startOrderReplica } from "../../../src/processes/replica/main.ts";
-import type { OrderConfig, ProcessEvent, ProcessHost } from "../../../src/protocol/process.ts";
+import type { ProcessEvent, ProcessHost } from "../../../src/protocol/process.ts";
 import type { GroupMember } from "../../../src/protocol/process-events.ts";
 import { bootstrapLog } from "../../../src/replication/external/bootstrap-log.ts";
-import type { SimulatedSystem } from "../faults/nemesis.ts";
 import type { Machine } from "../machines/machine.ts";
 import type { Network } from "../machines/network.ts";
 import type { Schedule } from "../machines/schedule.ts";
@@ -26,7 +25,7 @@ import { openEngine } from "../modules/engine.ts";
 import { simulatedClusterName } from "../modules/net.ts";
 import { type Coverage, situationForEvent } from "../world/coverage.ts";
 import { addressesOfRole, type ProcessEvents, SimProcess, simulatedAddress } from "../world/process.ts";
-import { createInvariants, type Invariants } from "./invariants.ts";
+import { createInvariants } from "./invariants.ts";
 import { createIsolationCheck } from "./isolation-invariants.ts";
 import { OrderReplica } from "./order-replica.ts";
 import type { ReplicaRows } from "./replica-rows.ts";
@@ -77,243 +76,124 @@ function drawMarketDefinition(schedule: Schedule): MarketDefinition {
 /** Interval at which the replicas' reported states are compared. */
 const invariantCheckIntervalMs = 500;
 
-export class SimCluster implements SimulatedSystem {
-  readonly schedule: Schedule;
-  readonly network: Network;
-  readonly coverage: Coverage;
-  /** The market's definition, with only the items that the ordinary shoppers trade. */
-  readonly definition: MarketDefinition;
-  /** The market with all of its items, including `otherItems`. */
-  readonly wholeDefinition: MarketDefinition;
-  /**
-   * Whether log entries are limited to one or two orders. A batch then spans several entries, and the leader may die in
-   * the middle of it.
-   */
-  readonly hasSmallEntries: boolean;
-  readonly catalogs: readonly SimProcess[];
-  readonly frontends: readonly SimProcess[];
-  readonly frontendPorts: readonly number[];
-  readonly #replicas: OrderReplica[];
-  /** Ids of the initial members. */
-  readonly #bootstrapIds: readonly number[];
-  #addresses: readonly ServiceAddress[];
-  #lastReplicaId: number;
-  readonly #logSettings: Pick<OrderConfig, "segmentBytes" | "keptLogBytes" | "archive">;
-  readonly #events: ClusterEvents;
-  readonly #invariants: Invariants;
-  readonly #checkIsolation: () => void;
-  readonly #highestPosition = { value: 0 };
+export function createCluster(
+  network: Network,
+  coverage: Coverage,
+  { hasEngine, archive, otherItems, locations, frontendSettings }: ClusterOptions,
+  events: ClusterEvents,
+) {
+  const highest = { value: 0 };
   /**
    * The processes that have stopped with an error since the external engine lost the log, or `undefined` if it has not
    * lost the log.
    */
-  #failedSinceLogLoss: Set<SimProcess> | undefined;
-
-  readonly hasEngine: boolean;
-  /** Called before each start of a process. */
-  beforeStart: (machine: Machine) => void = () => {};
-
-  constructor(
-    network: Network,
-    coverage: Coverage,
-    { hasEngine, archive, otherItems, locations, frontendSettings }: ClusterOptions,
-    events: ClusterEvents,
-  ) {
-    const { schedule } = network;
-    this.schedule = schedule;
-    this.network = network;
-    this.coverage = coverage;
-    this.hasEngine = hasEngine;
-    this.#events = events;
-    this.#invariants = createInvariants(schedule, events.rowProblem);
-    this.definition = drawMarketDefinition(schedule);
-    const items = [...this.definition.items, ...otherItems];
-    const market = { ...this.definition, items, ...(locations.length > 0 && { locations }) };
-    this.wholeDefinition = market;
-    this.hasSmallEntries = schedule.chance(0.5);
-    const bootstrapIds = addressesOfRole("order", schedule.pick([3, 3, 3, 5]));
-    this.#addresses = bootstrapIds;
-    this.#bootstrapIds = bootstrapIds.map(({ id }) => id);
-    this.#lastReplicaId = bootstrapIds.length;
-    const catalogs = addressesOfRole("catalog", schedule.pick([0, 1, 2, 2]));
-    const frontends = addressesOfRole("frontend", schedule.pick([1, 2, 2, 3]));
-    const cache = schedule.pick([0, 2, 64, 64, 64]);
-    this.#logSettings = {
-      segmentBytes: schedule.pick([2 * 1024, 4 * 1024, 16 * 1024, 1024 * 1024]),
-      keptLogBytes: schedule.pick([0, 0, 0, 1024 * 1024]),
-      ...(archive && { ...archive, archive: { location: "/archive", keepDays: 1, data: "/data" } }),
-    };
-    this.#replicas = bootstrapIds.map((self) => this.#newReplica(self));
-    this.#checkIsolation = createIsolationCheck(network, [...this.#replicas]);
-    const cluster = simulatedClusterName;
-    const common = (self: ServiceAddress) => {
-      return { name: self.name, id: self.id, cluster, orders: this.#addresses, listen: self };
-    };
-    this.catalogs = catalogs.map((self) =>
-      this.#newProcess(self, (host) => startCatalog({ role: "catalog", ...common(self) }, host)),
-    );
-    const settings = { cache, ...frontendSettings, catalogs, market, secret: "5a".repeat(32) };
-    this.frontends = frontends.map((self) =>
-      this.#newProcess(self, (host) =>
-        startFrontend({ role: "frontend", ...common(self), ...settings }, host),
-      ),
-    );
-    this.frontendPorts = frontends.map(({ port }) => port);
-  }
-
-  /** All current order replicas, learners included. */
-  get replicas(): readonly OrderReplica[] {
-    return this.#replicas;
-  }
-
-  get highestPosition(): number {
-    return this.#highestPosition.value;
-  }
-
-  /** Call this when all hosts have lost their disks, on which the supervisors record that position. */
-  forgetHighestPosition(): void {
-    this.#highestPosition.value = 0;
-  }
-
+  let failedSinceLogLoss: Set<SimProcess> | undefined;
+  const schedule = network.schedule;
+  const invariants = createInvariants(schedule, events.rowProblem);
+  /** The market's definition, with only the items that the ordinary shoppers trade. */
+  const definition = drawMarketDefinition(schedule);
+  const items = [...definition.items, ...otherItems];
+  /** The market with all of its items, including `otherItems`. */
+  const wholeDefinition = { ...definition, items, ...(locations.length > 0 && { locations }) };
   /**
-   * Declares that the external engine is about to lose the log. From then on, replicas may stop with an error and Raft
-   * terms may repeat, without failing the run. Returns a set that collects the stopped processes.
+   * Whether log entries are limited to one or two orders. A batch then spans several entries, and the leader may die in
+   * the middle of it.
    */
-  expectLostLog(): ReadonlySet<SimProcess> {
-    this.#failedSinceLogLoss = new Set();
-    return this.#failedSinceLogLoss;
-  }
+  const hasSmallEntries = schedule.chance(0.5);
+  let addresses: readonly ServiceAddress[] = addressesOfRole("order", schedule.pick([3, 3, 3, 5]));
+  /** Ids of the initial members. */
+  const bootstrapIds = addresses.map(({ id }) => id);
+  let lastReplicaId: number = bootstrapIds.length;
+  const catalogAddresses = addressesOfRole("catalog", schedule.pick([0, 1, 2, 2]));
+  const frontendAddresses = addressesOfRole("frontend", schedule.pick([1, 2, 2, 3]));
+  const cache = schedule.pick([0, 2, 64, 64, 64]);
+  const logSettings = {
+    segmentBytes: schedule.pick([2 * 1024, 4 * 1024, 16 * 1024, 1024 * 1024]),
+    keptLogBytes: schedule.pick([0, 0, 0, 1024 * 1024]),
+    ...(archive && { ...archive, archive: { location: "/archive", keepDays: 1, data: "/data" } }),
+  };
+  /** All current order replicas, learners included. */
+  const replicas = addresses.map((address) => newReplica(address));
+  const checkIsolation = createIsolationCheck(network, [...replicas]);
+  const cluster = simulatedClusterName;
+  const common = (address: ServiceAddress) => {
+    return { name: address.name, id: address.id, cluster, orders: addresses, listen: address };
+  };
+  const catalogs = catalogAddresses.map((address) =>
+    newProcess(address, (host) => startCatalog({ role: "catalog", ...common(address) }, host)),
+  );
+  const settings = {
+    cache,
+    ...frontendSettings,
+    catalogs: catalogAddresses,
+    market: wholeDefinition,
+    secret: "5a".repeat(32),
+  };
+  const frontends = frontendAddresses.map((address) =>
+    newProcess(address, (host) => startFrontend({ role: "frontend", ...common(address), ...settings }, host)),
+  );
+  const frontendPorts = frontendAddresses.map(({ port }) => port);
 
-  get processes(): readonly SimProcess[] {
-    return [...this.#replicas.map(({ process }) => process), ...this.catalogs, ...this.frontends];
-  }
-
-  get machines(): readonly Machine[] {
-    return this.processes.map(({ machine }) => machine);
-  }
-
-  processAt(machine: Machine): SimProcess | undefined {
-    return this.processes.find((process) => process.machine === machine);
+  function processAt(machine: Machine): SimProcess | undefined {
+    return self.processes.find((process) => process.machine === machine);
   }
 
   /** The order replica on this machine. */
-  replicaAt(machine: Machine): OrderReplica | undefined {
-    return this.#replicas.find((replica) => replica.machine === machine);
+  function replicaAt(machine: Machine): OrderReplica | undefined {
+    return replicas.find((replica) => replica.machine === machine);
   }
 
-  /** Format the disks, as `up` does for a new market, and start all processes. */
-  async begin(): Promise<void> {
-    for (const replica of this.#replicas) {
-      let isFormatted = false;
-      this.#formatDisk(replica, this.#bootstrapIds, () => {
-        isFormatted = true;
-      });
-      while (!isFormatted) await this.schedule.run(this.schedule.now + 10);
-    }
-    for (const machine of this.machines) this.start(machine);
-    this.#checkInvariants();
+  function checkInvariants(): void {
+    for (const replica of replicas) invariants.check(replica);
+    if (lastReplicaId === bootstrapIds.length && !hasEngine) checkIsolation();
+    schedule.after(invariantCheckIntervalMs, () => checkInvariants());
   }
 
-  #checkInvariants(): void {
-    for (const replica of this.#replicas) this.#invariants.check(replica);
-    if (this.#lastReplicaId === this.#bootstrapIds.length && !this.hasEngine) this.#checkIsolation();
-    this.schedule.after(invariantCheckIntervalMs, () => this.#checkInvariants());
-  }
-
-  start(machine: Machine): void {
+  function start(machine: Machine): void {
     if (machine.isRunning || !machine.hasPower) return;
-    const replica = this.replicaAt(machine);
-    if (replica !== undefined) this.#invariants.checkDisk(replica);
+    const replica = replicaAt(machine);
+    if (replica !== undefined) invariants.checkDisk(replica);
     replica?.disk.start();
-    this.beforeStart(machine);
-    this.processAt(machine)?.start();
+    self.beforeStart(machine);
+    processAt(machine)?.start();
   }
 
-  kill(machine: Machine): void {
+  function kill(machine: Machine): void {
     if (!machine.isRunning) return;
-    this.processAt(machine)?.kill();
-    this.#notifyDiskOfCrash(machine, "die");
+    processAt(machine)?.kill();
+    notifyDiskOfCrash(machine, "die");
   }
 
-  /** Simulates a power failure: the machine stops at once, unsynced data may be lost, and peers are not notified. */
-  losePower(machine: Machine): void {
-    if (!machine.hasPower) return;
-    machine.hasPower = false;
-    this.processAt(machine)?.kill();
-    this.#notifyDiskOfCrash(machine, "losePower");
-  }
-
-  #notifyDiskOfCrash(machine: Machine, how: "die" | "losePower"): void {
-    const replica = this.replicaAt(machine);
+  function notifyDiskOfCrash(machine: Machine, how: "die" | "losePower"): void {
+    const replica = replicaAt(machine);
     if (replica === undefined) return;
     replica.disk[how]();
     replica.diskFailed = false;
   }
 
-  /** Add a new replica with an empty disk. `ready` is called when it runs and every process knows its address. */
-  addReplica(ready: (replica: OrderReplica) => void): void {
-    const self = simulatedAddress("order", ++this.#lastReplicaId);
-    const replica = this.#newReplica(self);
-    this.#formatDisk(replica, [], () => {
-      this.#replicas.push(replica);
-      this.#addresses = [...this.#addresses, self];
-      this.start(replica.machine);
-      this.#announceReplicas();
-      ready(replica);
-    });
-  }
-
-  /** Stop a replica that is no longer a member, and tell every process. */
-  removeReplica(replica: OrderReplica): void {
-    this.kill(replica.machine);
-    this.#replicas.splice(this.#replicas.indexOf(replica), 1);
-    this.#addresses = this.#addresses.filter(({ id }) => id !== replica.id);
-    this.#announceReplicas();
-  }
-
-  addressOf({ id }: OrderReplica): ServiceAddress {
-    return present(
-      this.#addresses.find((one) => one.id === id),
-      `the address of order replica ${id}`,
-    );
-  }
-
-  /**
-   * The members according to the leader with the highest term, or `undefined` if there is no leader, or its last
-   * membership change is not committed.
-   */
-  committedMembers(): readonly GroupMember[] | undefined {
-    const statuses = this.#replicas.flatMap(({ process }) => process.running?.status() ?? []);
-    const [newest] = statuses
-      .filter(({ state }) => state === "leader")
-      .sort((a, b) => (b.term ?? 0) - (a.term ?? 0));
-    return newest?.membersCommitted === true ? present(newest.members, "a leader's members") : undefined;
-  }
-
-  #announceReplicas(): void {
-    const addresses = this.#addresses;
-    for (const process of this.processes) {
-      this.schedule.runOn(process.machine, 0, "input", () => process.announceReplicas(addresses));
+  function announceReplicas(): void {
+    const announced = addresses;
+    for (const process of self.processes) {
+      schedule.runOn(process.machine, 0, "input", () => process.announceReplicas(announced));
     }
   }
 
-  #formatDisk(
+  function formatDisk(
     { id, machine, disk }: OrderReplica,
-    bootstrapIds: readonly number[],
+    members: readonly number[],
     formatted: () => void,
   ): void {
-    const { schedule } = this;
-    if (this.hasEngine && id !== bootstrapIds[0]) {
+    if (hasEngine && id !== members[0]) {
       schedule.after(0, formatted);
       return;
     }
     machine.startProcess();
     disk.start();
     schedule.runOn(machine, 0, "input", () => {
-      const identity = { cluster: simulatedClusterName, replica: id, bootstrapIds };
-      const formatting = this.hasEngine
+      const identity = { cluster: simulatedClusterName, replica: id, bootstrapIds: members };
+      const formatting = hasEngine
         ? bootstrapLog(openEngine(), simulatedClusterName)
-        : formatReplica(disk.directory, identity, this.#logSettings.segmentBytes);
+        : formatReplica(disk.directory, identity, logSettings.segmentBytes);
       formatting.then(
         () => {
           machine.endProcess();
@@ -325,75 +205,186 @@ export class SimCluster implements SimulatedSystem {
     });
   }
 
-  #newReplica(self: ServiceAddress): OrderReplica {
-    const { wholeDefinition: market } = this;
-    const { name, id } = self;
+  function newReplica(address: ServiceAddress): OrderReplica {
+    const { name, id } = address;
     // In about a third of the runs, the market is bootstrapped with one item per command, so that bootstrapping takes
     // several commands.
-    const foundingItems = market.maxQuantity === 250 ? 1 : 1_000;
-    const limits = { foundingItems, ...(this.hasSmallEntries && { entryWork: 12 }) };
-    const process = this.#newProcess(self, (host) => {
+    const foundingItems = wholeDefinition.maxQuantity === 250 ? 1 : 1_000;
+    const limits = { foundingItems, ...(hasSmallEntries && { entryWork: 12 }) };
+    const process = newProcess(address, (host) => {
       const place = {
         name,
         id,
         cluster: simulatedClusterName,
-        orders: this.#addresses,
+        orders: addresses,
         directory: `/${name}`,
       };
-      const engine = this.hasEngine ? { engine: "etcd://simulated" } : {};
+      const engine = hasEngine ? { engine: "etcd://simulated" } : {};
       return startOrderReplica(
-        { role: "order", ...place, ...this.#logSettings, ...limits, ...engine, market, skipsScrubs: true },
+        {
+          role: "order",
+          ...place,
+          ...logSettings,
+          ...limits,
+          ...engine,
+          market: wholeDefinition,
+          skipsScrubs: true,
+        },
         host,
       );
     });
-    return new OrderReplica(self, process);
+    return new OrderReplica(address, process);
   }
 
-  #newProcess(
-    self: ServiceAddress,
+  function newProcess(
+    address: ServiceAddress,
     run: (host: ProcessHost) => ReturnType<typeof startFrontend>,
   ): SimProcess {
-    const events: ProcessEvents = {
-      emitted: (process, event) => this.#onProcessEvent(process, event),
+    const listeners: ProcessEvents = {
+      emitted: (process, event) => onProcessEvent(process, event),
       died: (process, error) => {
-        this.replicaAt(process.machine)?.disk.die();
-        const hasNoticedLoss = this.#failedSinceLogLoss !== undefined && error instanceof OperatingFailure;
-        if (hasNoticedLoss) this.schedule.after(0, () => this.start(process.machine));
-        else this.#events.died(process, error);
+        replicaAt(process.machine)?.disk.die();
+        const hasNoticedLoss = failedSinceLogLoss !== undefined && error instanceof OperatingFailure;
+        if (hasNoticedLoss) schedule.after(0, () => start(process.machine));
+        else events.died(process, error);
       },
       refused: (process, error) => {
-        this.replicaAt(process.machine)?.disk.die();
-        if (this.#failedSinceLogLoss !== undefined) this.#failedSinceLogLoss.add(process);
-        else this.schedule.fail(new Error(`${process.name} cannot be started: ${error.message}`));
+        replicaAt(process.machine)?.disk.die();
+        if (failedSinceLogLoss !== undefined) failedSinceLogLoss.add(process);
+        else schedule.fail(new Error(`${process.name} cannot be started: ${error.message}`));
       },
-      highestPosition: this.#highestPosition,
+      highestPosition: highest,
     };
-    return new SimProcess(self, this.network, events, run);
+    return new SimProcess(address, network, listeners, run);
   }
 
-  #onProcessEvent(process: SimProcess, event: ProcessEvent): void {
-    const { schedule, coverage } = this;
+  function onProcessEvent(process: SimProcess, event: ProcessEvent): void {
     schedule.trace(() => `${process.name} ${describeEvent(event)}`);
     const situation = situationForEvent(event);
     if (situation !== undefined) coverage.reached(situation);
-    const replica = this.replicaAt(process.machine);
+    const replica = replicaAt(process.machine);
     if (replica !== undefined) {
       const isRecovery = event.kind === "recovery-started" || event.kind === "recovery-finished";
       if (isRecovery && event.what === "log") replica.mustRecover = false;
-      if (event.kind === "log-compacted") this.#invariants.checkDisk(replica);
+      if (event.kind === "log-compacted") invariants.checkDisk(replica);
     }
-    if (
-      event.kind === "state-changed" &&
-      event.state === "leader" &&
-      this.#failedSinceLogLoss === undefined
-    ) {
-      this.#invariants.checkElection(process, event.term);
-      if (this.#replicas.filter(({ leads }) => leads).length > 1)
+    if (event.kind === "state-changed" && event.state === "leader" && failedSinceLogLoss === undefined) {
+      invariants.checkElection(process, event.term);
+      if (replicas.filter(({ leads }) => leads).length > 1)
         coverage.reached("two leaders at once, of different terms");
     }
-    this.#events.emitted(process, event);
+    events.emitted(process, event);
   }
+
+  const self = {
+    /** Called before each start of a process. */
+    beforeStart: (() => {}) as (machine: Machine) => void,
+    kill,
+    start,
+    replicaAt,
+    processAt,
+    hasEngine,
+    replicas,
+    frontendPorts,
+    frontends,
+    catalogs,
+    hasSmallEntries,
+    wholeDefinition,
+    definition,
+    coverage,
+    network,
+    schedule,
+
+    get highestPosition(): number {
+      return highest.value;
+    },
+
+    /** Call this when all hosts have lost their disks, on which the supervisors record that position. */
+    forgetHighestPosition(): void {
+      highest.value = 0;
+    },
+
+    /**
+     * Declares that the external engine is about to lose the log. From then on, replicas may stop with an error and Raft
+     * terms may repeat, without failing the run. Returns a set that collects the stopped processes.
+     */
+    expectLostLog(): ReadonlySet<SimProcess> {
+      failedSinceLogLoss = new Set();
+      return failedSinceLogLoss;
+    },
+
+    get processes(): readonly SimProcess[] {
+      return [...replicas.map(({ process }) => process), ...catalogs, ...frontends];
+    },
+
+    get machines(): readonly Machine[] {
+      return self.processes.map(({ machine }) => machine);
+    },
+
+    /** Format the disks, as `up` does for a new market, and start all processes. */
+    async begin(): Promise<void> {
+      for (const replica of replicas) {
+        let isFormatted = false;
+        formatDisk(replica, bootstrapIds, () => {
+          isFormatted = true;
+        });
+        while (!isFormatted) await schedule.run(schedule.now + 10);
+      }
+      for (const machine of self.machines) start(machine);
+      checkInvariants();
+    },
+
+    /** Simulates a power failure: the machine stops at once, unsynced data may be lost, and peers are not notified. */
+    losePower(machine: Machine): void {
+      if (!machine.hasPower) return;
+      machine.hasPower = false;
+      processAt(machine)?.kill();
+      notifyDiskOfCrash(machine, "losePower");
+    },
+
+    /** Add a new replica with an empty disk. `ready` is called when it runs and every process knows its address. */
+    addReplica(ready: (replica: OrderReplica) => void): void {
+      const address = simulatedAddress("order", ++lastReplicaId);
+      const replica = newReplica(address);
+      formatDisk(replica, [], () => {
+        replicas.push(replica);
+        addresses = [...addresses, address];
+        start(replica.machine);
+        announceReplicas();
+        ready(replica);
+      });
+    },
+
+    /** Stop a replica that is no longer a member, and tell every process. */
+    removeReplica(replica: OrderReplica): void {
+      kill(replica.machine);
+      replicas.splice(replicas.indexOf(replica), 1);
+      addresses = addresses.filter(({ id }) => id !== replica.id);
+      announceReplicas();
+    },
+
+    addressOf({ id }: OrderReplica): ServiceAddress {
+      return present(
+        addresses.find((one) => one.id === id),
+        `the address of order replica ${id}`,
+      );
+    },
+
+    /**
+     * The members according to the leader with the highest term, or `undefined` if there is no leader, or its last
+     * membership change is not committed.
+     */
+    committedMembers(): readonly GroupMember[] | undefined {
+      const statuses = replicas.flatMap(({ process }) => process.running?.status() ?? []);
+      const [newest] = statuses
+        .filter(({ state }) => state === "leader")
+        .sort((a, b) => (b.term ?? 0) - (a.term ?? 0));
+      return newest?.membersCommitted === true ? present(newest.members, "a leader's members") : undefined;
+    },
+  };
+  return self;
 }
+export type SimCluster = ReturnType<typeof createCluster>;
 
 function describeEvent({ kind, ...facts }: ProcessEvent): string {
   const values = Object.entries(facts).map(([name, value]) => `${name} ${JSON.stringify(value)}`);

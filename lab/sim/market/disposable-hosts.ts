@@ -8,7 +8,7 @@
 import type { LogRecord } from "../../../src/replication/external/port/engine.ts";
 import type { Nemesis } from "../faults/nemesis.ts";
 import { engineLogBytes, watchTrims } from "../modules/engine.ts";
-import { SimArchive } from "./archive.ts";
+import { createArchive } from "./archive.ts";
 import type { SimCluster } from "./cluster.ts";
 import type { OrderReplica } from "./order-replica.ts";
 
@@ -37,7 +37,7 @@ export function watchDisposableHosts(
   hasFaults: boolean,
 ) {
   const { schedule } = cluster;
-  const archive = new SimArchive(cluster, hasFaults);
+  const archive = createArchive(cluster, hasFaults);
   const keptBytes = keptLogBytesWithArchive(seed);
   const reached = cluster.coverage.declare(situations);
   /** The log's base after the last trim that was allowed to pass the archive. */

@@ -28,7 +28,7 @@ import { judgeByPosition, judgeBySearch } from "../world/judge.ts";
 import { describeProcesses, type SimProcess } from "../world/process.ts";
 import type { SimulatedRun, SimulatedRunOptions, World } from "../world/world.ts";
 import { Clients } from "./clients.ts";
-import { SimCluster } from "./cluster.ts";
+import { createCluster, type SimCluster } from "./cluster.ts";
 import { hasArchive, keptLogBytesWithArchive, watchDisposableHosts } from "./disposable-hosts.ts";
 import { readDuringFailover } from "./failover-reads.ts";
 import { drawFaultProfile } from "./fault-profiles.ts";
@@ -114,7 +114,7 @@ export function createMarketRun(
   const hasEngine = options.hasEngine === true;
   const archive = hasEngine && hasArchive(seed) ? { keptLogBytes: keptLogBytesWithArchive(seed) } : undefined;
   const kind = { hasEngine, archive, otherItems, locations, frontendSettings };
-  const cluster: SimCluster = new SimCluster(world.network, coverage, kind, {
+  const cluster: SimCluster = createCluster(world.network, coverage, kind, {
     rowProblem: (rows) => participants.map((each) => each.problem?.(rows)).find(Boolean),
     died: (process, error) => onProcessDied(process, error),
     emitted: ({ machine }, event) => {

@@ -10,9 +10,9 @@ import type { World } from "../world/world.ts";
 // Load the module hooks first, so that they apply to the production modules imported below.
 await import("../hooks.ts");
 const { Coverage } = await import("../world/coverage.ts");
-const { HttpClient } = await import("../world/http-client.ts");
+const { createHttpClient } = await import("../world/http-client.ts");
 const { runSimulation } = await import("../world/world.ts");
-const { SimCluster } = await import("./cluster.ts");
+const { createCluster } = await import("./cluster.ts");
 
 const leaderFaults = ["killed", "hung", "cut off"] as const;
 
@@ -21,12 +21,12 @@ const lampOrder = { name: "Lamp", quantity: 1 };
 async function startMarket(world: World, frontendSettings: object) {
   const { schedule, network } = world;
   const kind = { hasEngine: false, otherItems: [], locations: [], frontendSettings };
-  const cluster = new SimCluster(network, new Coverage("market"), kind, {
+  const cluster = createCluster(network, new Coverage("market"), kind, {
     died: (_, error) => schedule.fail(error),
     rowProblem: () => undefined,
     emitted() {},
   });
-  const http = new HttpClient(schedule);
+  const http = createHttpClient(schedule);
   const port = schedule.pick(cluster.frontendPorts);
   const wait = (ms: number) => schedule.run(schedule.now + ms);
   const send = async (method: "GET" | "POST", url: string, body?: object) => {

@@ -4,23 +4,22 @@
  */
 import { assert, present } from "../../../src/lib/assert.ts";
 import { Machine } from "../machines/machine.ts";
+import type { Network } from "../machines/network.ts";
 import type { Event, Schedule } from "../machines/schedule.ts";
 
-let activeSchedule: Schedule | undefined;
+let activeNetwork: Network | undefined;
 
-/** Activates a simulated world. Only one world is active at a time. */
-export function enterWorld(entered: Schedule | undefined): void {
-  activeSchedule = entered;
+/** Activates the simulated world of this network. Only one world is active at a time. */
+export function enterWorld(entered: Network | undefined): void {
+  activeNetwork = entered;
 }
 
 /** Whether a simulated world is active. None is while production modules are being loaded. */
-export function hasWorld(): boolean {
-  return activeSchedule !== undefined;
-}
+export const hasWorld = (): boolean => activeNetwork !== undefined;
 
-export function currentSchedule(): Schedule {
-  return present(activeSchedule, "a world that is simulated");
-}
+export const currentNetwork = (): Network => present(activeNetwork, "a world that is simulated");
+
+export const currentSchedule = (): Schedule => currentNetwork().schedule;
 
 export function currentMachine(): Machine {
   const { machine } = currentSchedule();

@@ -4,11 +4,10 @@ import { Machine } from "../machines/machine.ts";
 import { Network } from "../machines/network.ts";
 import { Schedule } from "../machines/schedule.ts";
 import { enterWorld } from "./clock.ts";
-import { createServer, request, setHttpNetwork } from "./http.ts";
+import { createServer, request } from "./http.ts";
 
 afterEach(() => {
   enterWorld(undefined);
-  setHttpNetwork(undefined);
 });
 
 type Fault = (network: Network, client: Machine, server: Machine) => void;
@@ -17,8 +16,7 @@ type Fault = (network: Network, client: Machine, server: Machine) => void;
 async function requestAfter(fault: Fault): Promise<readonly string[]> {
   const schedule = new Schedule(1);
   const network = new Network(schedule);
-  enterWorld(schedule);
-  setHttpNetwork(network);
+  enterWorld(network);
   const client = new Machine(schedule, { name: "client" });
   const server = new Machine(schedule, { name: "server" });
   for (const machine of [client, server]) machine.startProcess();

@@ -3,18 +3,15 @@
  * uses a connection of its own, so replies are not ordered.
  */
 import { EventEmitter } from "node:events";
-import { present } from "../../../src/lib/assert.ts";
 import type { Machine } from "../machines/machine.ts";
-import { Channel, type HttpReply, type HttpRequest, type Network } from "../machines/network.ts";
-import { currentMachine } from "./clock.ts";
-
-let network: Network | undefined;
-
-export function setHttpNetwork(entered: Network | undefined): void {
-  network = entered;
-}
-
-const currentNetwork = (): Network => present(network, "a network that is simulated");
+import {
+  type ExitListener,
+  type HttpReply,
+  type HttpRequest,
+  type Network,
+  openChannel,
+} from "../machines/network.ts";
+import { currentMachine, currentNetwork } from "./clock.ts";
 
 export type Request = HttpRequest;
 
@@ -50,14 +47,14 @@ type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
 class ServerResponse extends EventEmitter {
   headersSent = false;
-  readonly #roundTrip: HttpRoundTrip;
+  readonly #reply: (outcome: Outcome) => void;
   statusCode = 0;
   readonly #body: Buffer[] = [];
   readonly #headers = new Map<string, string>();
 
-  constructor(roundTrip: HttpRoundTrip) {
+  constructor(reply: (outcome: Outcome) => void) {
     super();
-    this.#roundTrip = roundTrip;
+    this.#reply = reply;
   }
 
   /** Does nothing: simulated clients read replies immediately, so a reply never times out. */
@@ -94,94 +91,75 @@ class ServerResponse extends EventEmitter {
   end(body = "", encoding: BufferEncoding = "utf8"): this {
     const hasText = this.#body.length === 0 && encoding === "utf8";
     const text = hasText ? body : Buffer.concat([...this.#body, Buffer.from(body, encoding)]).toString();
-    this.#roundTrip.reply(this.statusCode, this.#headers, text);
+    this.#reply({ kind: "reply", status: this.statusCode, headers: this.#headers, body: text });
     this.emit("close");
     return this;
   }
 }
 
-class HttpRoundTrip {
-  readonly #client: Machine;
-  readonly #request: Request;
-  readonly #onOutcome: (outcome: Outcome) => void;
-  readonly #requestChannel: Channel;
-  readonly #replyChannel: Channel;
-  readonly #clientGeneration: number;
-  #isFinished = false;
-
-  constructor(client: Machine, server: Machine, request: Request, done: (outcome: Outcome) => void) {
-    this.#client = client;
-    this.#clientGeneration = client.generation;
-    this.#request = request;
-    this.#onOutcome = done;
-    this.#requestChannel = new Channel(client, server);
-    this.#replyChannel = new Channel(server, client);
-  }
-
+/** The connection of one request. */
+interface RoundTrip extends ExitListener {
   /** Whether the client no longer waits: it has its outcome, has given up, or has ended. */
-  get destroyed(): boolean {
-    return this.#isFinished || this.#client.generation !== this.#clientGeneration;
-  }
-
+  readonly destroyed: boolean;
   /** Breaks the connection. The client gets a reset. */
-  destroy(): void {
-    this.#sendOutcome({ kind: "lost" });
-  }
-
+  destroy(): void;
   /**
    * Closes the client's end. A request that is under way, or waits at a paused server, is still carried out. One that was
    * sent over a cut link is not, because its connection never opened.
    */
-  abandon(): void {
-    this.#isFinished = true;
-  }
+  abandon(): void;
+}
 
-  send(port: number): void {
-    const request = this.#request;
-    const net = currentNetwork();
-    const { from, to } = this.#requestChannel;
-    const wasCut = net.isCut(from, to);
-    const isDiscarded = (): boolean => wasCut && this.destroyed;
+/** Sends a request to the server on a port. `done` is called at most once; never if the connection stays cut. */
+export function send(
+  from: Machine,
+  port: number,
+  request: Request,
+  done: (outcome: Outcome) => void,
+): RoundTrip {
+  const net = currentNetwork();
+  const to = net.machineAt(port);
+  const { generation } = from;
+  const [wasCut, replyChannel] = [net.isCut(from, to), openChannel(to, from)];
+  let isFinished = false;
+  const socket: RoundTrip = {
+    get destroyed() {
+      return isFinished || from.generation !== generation;
+    },
+    destroy: () => sendOutcome({ kind: "lost" }),
+    abandon() {
+      isFinished = true;
+    },
+    ended: () => to.hasPower && sendOutcome({ kind: "lost" }),
+  };
+
+  function sendOutcome(outcome: Outcome): void {
     const arrive = (): void => {
-      if (!to.hasPower || isDiscarded()) return;
-      const server = net.listening.get(port)?.server;
-      if (!(server instanceof Server)) {
-        this.#sendOutcome({ kind: "refused" });
-        return;
-      }
-      net.addExitListener(to, this);
-      server.receive(request, new ServerResponse(this));
+      if (socket.destroyed) return;
+      isFinished = true;
+      from.schedule.runOn(from, 0, "input", () => done(outcome));
     };
-    net.carry(this.#requestChannel, arrive, { kind: "http", request, socket: this, isDiscarded });
+    if (outcome.kind !== "reply") return net.carry(replyChannel, arrive);
+    net.removeExitListener(to, socket);
+    net.carry(replyChannel, arrive, {
+      kind: "http",
+      request,
+      reply: outcome,
+      socket,
+      isDiscarded: () => socket.destroyed,
+    });
   }
 
-  /** Called when the server process that was handling this request has ended. */
-  ended(): void {
-    if (this.#requestChannel.to.hasPower) this.#sendOutcome({ kind: "lost" });
-  }
-
-  reply(status: number, headers: ReadonlyMap<string, string>, body: string): void {
-    currentNetwork().removeExitListener(this.#requestChannel.to, this);
-    this.#sendOutcome({ kind: "reply", status, headers, body });
-  }
-
-  #sendOutcome(outcome: Outcome): void {
-    const client = this.#client;
-    const arrive = (): void => {
-      if (this.destroyed) return;
-      this.#isFinished = true;
-      client.schedule.runOn(client, 0, "input", () => this.#onOutcome(outcome));
-    };
-    if (outcome.kind !== "reply") currentNetwork().carry(this.#replyChannel, arrive);
-    else
-      currentNetwork().carry(this.#replyChannel, arrive, {
-        kind: "http",
-        request: this.#request,
-        reply: outcome,
-        socket: this,
-        isDiscarded: () => this.destroyed,
-      });
-  }
+  const isDiscarded = (): boolean => wasCut && socket.destroyed;
+  const receive = (): void => {
+    if (!to.hasPower || isDiscarded()) return;
+    const server = net.listening.get(port)?.server;
+    if (!(server instanceof Server)) return sendOutcome({ kind: "refused" });
+    net.addExitListener(to, socket);
+    server.receive(request, new ServerResponse(sendOutcome));
+  };
+  net.carry(openChannel(from, to), receive, { kind: "http", request, socket, isDiscarded });
+  return socket;
 }
 
 export class Server extends EventEmitter {
@@ -247,11 +225,6 @@ export function createServer(_options: unknown, handler: Handler): Server {
   return new Server(handler);
 }
 
-/** Send a request to the server on a port. `done` is called at most once; never if the connection stays cut. */
-export function send(from: Machine, port: number, request: Request, done: (outcome: Outcome) => void): void {
-  new HttpRoundTrip(from, currentNetwork().machineAt(port), request, done).send(port);
-}
-
 /** Keeps no connections, because each simulated request has its own. */
 export class Agent {
   destroy(): void {}
@@ -262,58 +235,42 @@ type RequestOptions = Pick<Request, "method" | "headers"> & {
   readonly path: string;
 };
 
-class ClientRequest extends EventEmitter {
-  readonly #options: RequestOptions;
-  /** Set while the client waits for the outcome. */
-  #roundTrip: HttpRoundTrip | undefined;
-
-  constructor(options: RequestOptions) {
-    super();
-    this.#options = options;
-  }
-
-  end(body = ""): this {
-    const { method, path: url, headers = {} } = this.#options;
-    const port = Number(this.#options.port);
-    const [client, server] = [currentMachine(), currentNetwork().machineAt(port)];
-    this.#roundTrip = new HttpRoundTrip(client, server, { method, url, headers, body }, (outcome) =>
-      this.#finish(outcome),
-    );
-    this.#roundTrip.send(port);
-    return this;
-  }
-
-  /** As in Node, a request that has no reply yet fails with ECONNRESET. */
-  destroy(): this {
-    this.#roundTrip?.abandon();
-    queueMicrotask(() => this.#finish({ kind: "lost" }));
-    return this;
-  }
-
-  #finish(outcome: Outcome): void {
-    if (this.#roundTrip === undefined) return;
-    this.#roundTrip = undefined;
-    if (outcome.kind !== "reply") {
-      const code = outcome.kind === "refused" ? "ECONNREFUSED" : "ECONNRESET";
-      this.emit("error", Object.assign(new Error(code), { code }));
-      return;
-    }
-    const { status: statusCode, headers, body } = outcome;
-    const response = Object.assign(new EventEmitter(), {
-      statusCode,
-      headers: Object.fromEntries(headers),
-      rawHeaders: [...headers].flat(),
-    });
-    this.emit("response", response);
-    response.emit("data", Buffer.from(body));
-    response.emit("end");
-  }
-}
-
 /** Node's `request`. `onResponse` must add its listeners at once. */
 export function request(
-  options: RequestOptions,
+  { method, port, path: url, headers = {} }: RequestOptions,
   onResponse: (response: EventEmitter) => void = () => {},
-): ClientRequest {
-  return new ClientRequest(options).once("response", onResponse);
+) {
+  /** Set while the client waits for the outcome. */
+  let roundTrip: RoundTrip | undefined;
+  const outgoing = new EventEmitter().once("response", onResponse);
+
+  function finish(outcome: Outcome): void {
+    if (roundTrip === undefined) return;
+    roundTrip = undefined;
+    if (outcome.kind !== "reply") {
+      const code = outcome.kind === "refused" ? "ECONNREFUSED" : "ECONNRESET";
+      return void outgoing.emit("error", Object.assign(new Error(code), { code }));
+    }
+    const response = Object.assign(new EventEmitter(), {
+      statusCode: outcome.status,
+      headers: Object.fromEntries(outcome.headers),
+      rawHeaders: [...outcome.headers].flat(),
+    });
+    outgoing.emit("response", response);
+    response.emit("data", Buffer.from(outcome.body));
+    response.emit("end");
+  }
+
+  return Object.assign(outgoing, {
+    end(body = "") {
+      roundTrip = send(currentMachine(), Number(port), { method, url, headers, body }, finish);
+      return this;
+    },
+    /** As in Node, a request that has no reply yet fails with ECONNRESET. */
+    destroy() {
+      roundTrip?.abandon();
+      queueMicrotask(() => finish({ kind: "lost" }));
+      return this;
+    },
+  });
 }

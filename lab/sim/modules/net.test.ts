@@ -4,7 +4,7 @@ import { Machine } from "../machines/machine.ts";
 import { Network } from "../machines/network.ts";
 import { Schedule } from "../machines/schedule.ts";
 import { enterWorld } from "./clock.ts";
-import { connect, createServer, type Socket, setSocketNetwork } from "./net.ts";
+import { connect, createServer, type Socket } from "./net.ts";
 
 const port = 7;
 
@@ -19,8 +19,7 @@ class TestNetwork {
   socket: Socket | undefined;
 
   constructor() {
-    enterWorld(this.schedule);
-    setSocketNetwork(this.network);
+    enterWorld(this.network);
     this.network.ports.set(port, this.server);
     this.client.startProcess();
     this.server.startProcess();
@@ -76,7 +75,6 @@ beforeEach(() => {
 
 afterEach(() => {
   enterWorld(undefined);
-  setSocketNetwork(undefined);
 });
 
 describe("the simulator's TCP sockets", () => {

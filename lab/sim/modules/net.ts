@@ -3,18 +3,12 @@
  * features that our wire protocol uses.
  */
 import { EventEmitter } from "node:events";
-import { assert, present } from "../../../src/lib/assert.ts";
+import { assert } from "../../../src/lib/assert.ts";
 import { ByteReader } from "../../../src/lib/bytes.ts";
 import { helloFrame, readHello } from "../../../src/protocol/hello.ts";
 import type { Machine } from "../machines/machine.ts";
-import { Channel, type Network } from "../machines/network.ts";
-import { currentMachine } from "./clock.ts";
-
-let network: Network | undefined;
-
-export function setSocketNetwork(entered: Network | undefined): void {
-  network = entered;
-}
+import { type Channel, type Network, openChannel } from "../machines/network.ts";
+import { currentMachine, currentNetwork } from "./clock.ts";
 
 /** Called for each frame that a process writes to a socket. */
 type FrameWatcher = (from: Machine, to: Machine, kind: number) => void;
@@ -27,8 +21,6 @@ let frameWatcher: FrameWatcher | undefined;
 export function watchFrames(next: FrameWatcher | undefined): void {
   frameWatcher = next;
 }
-
-const currentNetwork = (): Network => present(network, "a network that is simulated");
 
 /**
  * The combined size of the sender's and the receiver's kernel socket buffers. Unread data beyond this counts in
@@ -64,7 +56,7 @@ export class Socket extends EventEmitter {
     this.machine = machine;
     this.#network = currentNetwork();
     this.#generation = machine.generation;
-    this.#channel = new Channel(machine, to);
+    this.#channel = openChannel(machine, to);
     this.#network.addExitListener(machine, this);
   }
 
@@ -166,7 +158,7 @@ export class Socket extends EventEmitter {
       const { to } = this.#channel;
       if (!to.hasPower) return;
       const server = this.#network.listening.get(port)?.server;
-      const back = new Channel(to, this.machine);
+      const back = openChannel(to, this.machine);
       if (!(server instanceof Server) || server.isFull) {
         this.#network.carry(back, () => this.#failWithRefused(port));
         return;

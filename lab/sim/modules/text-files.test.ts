@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { Machine } from "../machines/machine.ts";
+import { Network } from "../machines/network.ts";
 import { Schedule } from "../machines/schedule.ts";
 import { enterWorld } from "./clock.ts";
 import { appendFile, readFile, removeTextFiles, textAt, writeFile } from "./text-files.ts";
@@ -12,7 +13,7 @@ afterEach(() => {
 
 function startMachine(): { schedule: Schedule; machine: Machine } {
   const schedule = new Schedule(1);
-  enterWorld(schedule);
+  enterWorld(new Network(schedule));
   const machine = new Machine(schedule, { name: "one" });
   machine.startProcess();
   return { schedule, machine };

@@ -6,50 +6,52 @@ import { type Outcome, type Request, send } from "../modules/http.ts";
 
 export type Reply = Extract<Outcome, { kind: "reply" }>;
 
-export class HttpClient {
-  readonly schedule: Schedule;
-  readonly machine: Machine;
+export function createHttpClient(schedule: Schedule) {
+  const machine = new Machine(schedule, { name: "shoppers" });
+  machine.startProcess();
 
-  constructor(schedule: Schedule) {
-    this.schedule = schedule;
-    this.machine = new Machine(schedule, { name: "shoppers" });
-    this.machine.startProcess();
-  }
-
-  get nowNs(): number {
-    return Math.floor(this.schedule.now * 1e6);
-  }
-
-  wait(ms: number): Promise<void> {
+  function wait(ms: number): Promise<void> {
     return new Promise((resolve) => {
-      this.schedule.runOn(this.machine, ms, "timer", resolve);
+      schedule.runOn(machine, ms, "timer", resolve);
     });
   }
 
-  /** Calls `ask` until it has an answer, with a pause of `ms` in between. */
-  async insist<Answer>(ms: number, ask: () => Promise<Answer | undefined>): Promise<Answer> {
-    for (; ; await this.wait(ms)) {
-      const answer = await ask();
-      if (answer !== undefined) return answer;
-    }
-  }
+  return {
+    wait,
+    machine,
+    schedule,
 
-  /** Sends a request over the simulated network. If no reply arrives within `timeoutMs`, the outcome is "lost". */
-  request(port: number, request: Request, timeoutMs: number): Promise<Outcome> {
-    const { schedule, machine } = this;
-    return new Promise((resolve) => {
-      const end = (outcome: Outcome): void => {
-        if (timer.run === undefined) return;
-        timer.run = undefined;
-        if (outcome.kind === "reply") schedule.addToHash(outcome.status + outcome.body.length);
-        schedule.trace(() => `shoppers: ${describeRequest(request)} at ${port}: ${describeOutcome(outcome)}`);
-        resolve(outcome);
-      };
-      const timer = schedule.runOn(machine, timeoutMs, "timer", () => end({ kind: "lost" }));
-      send(machine, port, request, end);
-    });
-  }
+    get nowNs(): number {
+      return Math.floor(schedule.now * 1e6);
+    },
+
+    /** Calls `ask` until it has an answer, with a pause of `ms` in between. */
+    async insist<Answer>(ms: number, ask: () => Promise<Answer | undefined>): Promise<Answer> {
+      for (; ; await wait(ms)) {
+        const answer = await ask();
+        if (answer !== undefined) return answer;
+      }
+    },
+
+    /** Sends a request over the simulated network. If no reply arrives within `timeoutMs`, the outcome is "lost". */
+    request(port: number, request: Request, timeoutMs: number): Promise<Outcome> {
+      return new Promise((resolve) => {
+        const end = (outcome: Outcome): void => {
+          if (timer.run === undefined) return;
+          timer.run = undefined;
+          if (outcome.kind === "reply") schedule.addToHash(outcome.status + outcome.body.length);
+          schedule.trace(
+            () => `shoppers: ${describeRequest(request)} at ${port}: ${describeOutcome(outcome)}`,
+          );
+          resolve(outcome);
+        };
+        const timer = schedule.runOn(machine, timeoutMs, "timer", () => end({ kind: "lost" }));
+        send(machine, port, request, end);
+      });
+    },
+  };
 }
+export type HttpClient = ReturnType<typeof createHttpClient>;
 
 function describeRequest({ method, url, headers, body }: Request): string {
   const key = headers?.["idempotency-key"];

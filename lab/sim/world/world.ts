@@ -11,8 +11,7 @@ import { watchEntries } from "../modules/apply.ts";
 import { setArchiverStart } from "../modules/archive.ts";
 import { enterWorld } from "../modules/clock.ts";
 import { removeEngine } from "../modules/engine.ts";
-import { setHttpNetwork } from "../modules/http.ts";
-import { setSocketNetwork, watchFrames } from "../modules/net.ts";
+import { watchFrames } from "../modules/net.ts";
 import { raftWatchers } from "../modules/raft-step.ts";
 import { unmountAll } from "../modules/replica-disk.ts";
 import { removeTextFiles } from "../modules/text-files.ts";
@@ -76,16 +75,12 @@ export class World {
    * different disks, and must end together, because `leave` also clears state that they share.
    */
   enter(): void {
-    enterWorld(this.schedule);
-    setSocketNetwork(this.network);
-    setHttpNetwork(this.network);
+    enterWorld(this.network);
   }
 
   leave(): void {
     process.off("unhandledRejection", this.#onUnhandledRejection);
     enterWorld(undefined);
-    setSocketNetwork(undefined);
-    setHttpNetwork(undefined);
     watchEntries(undefined);
     watchFrames(undefined);
     raftWatchers.clear();

@@ -12,7 +12,7 @@ import type { Page } from "playwright-core";
 import { Crowd } from "../../../bench/browsers.ts";
 import { call, dataOf } from "../../../lab/harness/http.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
-import { BuyerApi } from "../../../lab/rehearse/buyer-api.ts";
+import { createBuyerApi } from "../../../lab/rehearse/buyer-api.ts";
 import { root } from "../../../scripts/check.ts";
 import { signBuyerToken } from "../../../src/client/index.ts";
 import { portOf } from "../../../src/lib/net/server-socket.ts";
@@ -102,7 +102,7 @@ test("the client in a page", { skip: skipWithoutChromium }, async (t) => {
 
   await t.test("sends what a rehearsal's buyers send", async (t) => {
     const { url, seen } = await startRelay(t);
-    const api = new BuyerApi([url], 8, t.signal);
+    const api = createBuyerApi([url], 8, t.signal);
     const poll = { path: "-/sales/drop/queue", token, browser: "ada", isPoll: true } as const;
     const joined = await api.call<{ ticket: string }>({ ...poll, body: {} });
     assert.ok(joined.error === undefined);

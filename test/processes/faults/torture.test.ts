@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { bazaar, bazaarScriptPath, hasExited, waitForExit } from "../../../lab/harness/processes.ts";
 import { allFaultKinds } from "../../../lab/torture/fault-kinds.ts";
-import type { TortureReport } from "../../../lab/torture/report.ts";
+import type { TortureReport } from "../../../lab/torture/main.ts";
 import { isFullDepth } from "../market.test-support.ts";
 
 /**

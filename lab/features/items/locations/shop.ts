@@ -4,7 +4,6 @@
  */
 import type { Operation } from "../../../check/history.ts";
 import type { LinkedAnswer, LinkedInitialState, RequestOf } from "../../../check/linked-history.ts";
-import type { Clients } from "../../../sim/market/clients.ts";
 import type { SimulationContext } from "../../../sim/market/simulated-feature.ts";
 import {
   type BundleOrLocationRead,
@@ -59,94 +58,90 @@ const damagedUnitsMax = 40;
  */
 const firstLinkedClientId = 4_000_000;
 
-export class LinkedItemsContext {
-  readonly clients: Clients;
+export function createLinkedItemsContext({ clients, reached }: SimulationContext<BundleOrLocationSituation>) {
+  const { http, schedule } = clients;
   /** The locations whose stock is for sale, as far as the clients know. */
-  readonly sellingLocations = ["default", "north"];
+  const sellingLocations = ["default", "north"];
   /** The ids of all holds that the clients have placed. */
-  readonly holdIds: string[] = [];
-  readonly #reportSituation: SimulationContext<BundleOrLocationSituation>["reached"];
-  #damagedUnits = 0;
-  #lastClientId = firstLinkedClientId;
+  const holdIds: string[] = [];
+  let damagedUnits = 0;
+  let lastClientId = firstLinkedClientId;
 
-  constructor({ clients, reached }: SimulationContext<BundleOrLocationSituation>) {
-    this.clients = clients;
-    this.#reportSituation = reached;
-  }
-
-  /**
-   * Runs one client, which calls `act` repeatedly, with a random pause between calls. Waiting for each call bounds the
-   * number of concurrent writes that the linearizability checker must order.
-   */
-  async runClient(pauseMs: number, act: (client: number) => Promise<unknown>): Promise<void> {
-    const { http, schedule } = this.clients;
-    const client = ++this.#lastClientId;
-    for (;;) {
-      await http.wait(schedule.random() * 2 * pauseMs);
-      if (this.clients.isStopped) return;
-      await act(client);
-    }
-  }
-
-  /**
-   * Sends a write, and reads an item at every front-end before and after it, so that a missed cache invalidation is
-   * noticed. Resolves to `undefined` if the clients have stopped.
-   */
-  async write(
+  async function read(
     client: number,
-    change: BundleOrLocationWrite,
-    subject?: RequestTarget,
-  ): Promise<Operation | undefined> {
-    const { clients } = this;
-    if (clients.isStopped) return undefined;
-    const read = clients.schedule.pick([...itemReads, ...bundleReads, ...bundleReads]);
-    void this.readAtAllFrontends(client, read);
-    await clients.waitToRetry(clients.schedule.random() * 10);
-    const operation = await sendWriteUntilAnswered(clients, client, change, subject);
-    for (const situation of situationsReachedBy(change, operation.linked?.answer ?? {}))
-      this.#reportSituation(situation);
-    if (operation.status === 200) void this.readAtAllFrontends(client, read);
-    return operation;
-  }
-
-  async read(
-    client: number,
-    read: BundleOrLocationRead,
+    asked: BundleOrLocationRead,
     port?: number,
   ): Promise<(LinkedAnswer & { position: number }) | undefined> {
-    const { clients } = this;
-    const answer = await sendRead(clients, client, port ?? clients.schedule.pick(clients.ports), read);
-    for (const situation of answer === undefined ? [] : situationsReachedBy(read, answer))
-      this.#reportSituation(situation);
+    const answer = await sendRead(clients, client, port ?? schedule.pick(clients.ports), asked);
+    for (const situation of answer === undefined ? [] : situationsReachedBy(asked, answer))
+      reached(situation);
     return answer;
   }
 
-  readAtAllFrontends(client: number, read: BundleOrLocationRead): Promise<unknown> {
-    return Promise.all(this.clients.ports.map((port) => this.read(client, read, port)));
+  function readAtAllFrontends(client: number, asked: BundleOrLocationRead): Promise<unknown> {
+    return Promise.all(clients.ports.map((port) => read(client, asked, port)));
   }
 
-  /**
-   * Picks a customer's name. Only two customers shop in each ten-second period, so that they reach their purchase
-   * limits.
-   */
-  drawCustomer(): string {
-    const { schedule } = this.clients;
-    return `fan-${Math.floor(schedule.now / 10_000) + schedule.between(1, 2)}`;
-  }
+  return {
+    readAtAllFrontends,
+    read,
+    holdIds,
+    sellingLocations,
+    clients,
 
-  drawLines(items: readonly string[] = itemNames): RequestOf<"order">["lines"] {
-    const { schedule } = this.clients;
-    return Array.from({ length: schedule.between(1, 3) }, () => {
-      return { item: schedule.pick(items), quantity: schedule.between(1, 2) };
-    });
-  }
+    /**
+     * Runs one client, which calls `act` repeatedly, with a random pause between calls. Waiting for each call bounds the
+     * number of concurrent writes that the linearizability checker must order.
+     */
+    async runClient(pauseMs: number, act: (client: number) => Promise<unknown>): Promise<void> {
+      const client = ++lastClientId;
+      for (;;) {
+        await http.wait(schedule.random() * 2 * pauseMs);
+        if (clients.isStopped) return;
+        await act(client);
+      }
+    },
 
-  /** Chooses a location to receive up to `units` units of one item. */
-  drawTargetLocation(units: number): string {
-    const { schedule } = this.clients;
-    if (this.#damagedUnits + units >= damagedUnitsMax || schedule.chance(0.8))
-      return schedule.pick(this.sellingLocations);
-    this.#damagedUnits += units;
-    return "damaged";
-  }
+    /**
+     * Sends a write, and reads an item at every front-end before and after it, so that a missed cache invalidation is
+     * noticed. Resolves to `undefined` if the clients have stopped.
+     */
+    async write(
+      client: number,
+      change: BundleOrLocationWrite,
+      subject?: RequestTarget,
+    ): Promise<Operation | undefined> {
+      if (clients.isStopped) return undefined;
+      const asked = schedule.pick([...itemReads, ...bundleReads, ...bundleReads]);
+      void readAtAllFrontends(client, asked);
+      await clients.waitToRetry(schedule.random() * 10);
+      const operation = await sendWriteUntilAnswered(clients, client, change, subject);
+      for (const situation of situationsReachedBy(change, operation.linked?.answer ?? {})) reached(situation);
+      if (operation.status === 200) void readAtAllFrontends(client, asked);
+      return operation;
+    },
+
+    /**
+     * Picks a customer's name. Only two customers shop in each ten-second period, so that they reach their purchase
+     * limits.
+     */
+    drawCustomer(): string {
+      return `fan-${Math.floor(schedule.now / 10_000) + schedule.between(1, 2)}`;
+    },
+
+    drawLines(items: readonly string[] = itemNames): RequestOf<"order">["lines"] {
+      return Array.from({ length: schedule.between(1, 3) }, () => {
+        return { item: schedule.pick(items), quantity: schedule.between(1, 2) };
+      });
+    },
+
+    /** Chooses a location to receive up to `units` units of one item. */
+    drawTargetLocation(units: number): string {
+      if (damagedUnits + units >= damagedUnitsMax || schedule.chance(0.8))
+        return schedule.pick(sellingLocations);
+      damagedUnits += units;
+      return "damaged";
+    },
+  };
 }
+export type LinkedItemsContext = ReturnType<typeof createLinkedItemsContext>;

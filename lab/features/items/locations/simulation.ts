@@ -10,7 +10,13 @@ import { type ItemDefinition, toStockFields } from "../../../../src/market/defin
 import type { Simulation } from "../../../sim/market/simulated-feature.ts";
 import { createCustomers } from "./customers.ts";
 import { findOversoldItem, findUnaccountedUnits } from "./invariants.ts";
-import { initialLinkedState, itemNames, itemReads, LinkedItemsContext } from "./shop.ts";
+import {
+  createLinkedItemsContext,
+  initialLinkedState,
+  itemNames,
+  itemReads,
+  type LinkedItemsContext,
+} from "./shop.ts";
 import { type BundleOrLocationSituation, situations } from "./situations.ts";
 import { addSouthLocationLater, drawStaffChange } from "./staff.ts";
 
@@ -48,7 +54,7 @@ export const simulation: Simulation<BundleOrLocationSituation> = {
   join(scene) {
     const invariants = { problem: findOversoldItem, finalProblem: findUnaccountedUnits };
     if (!hasLinkedItems(scene.seed)) return invariants;
-    const shop = new LinkedItemsContext(scene);
+    const shop = createLinkedItemsContext(scene);
     return {
       ...invariants,
       header: { linked: initialLinkedState },
