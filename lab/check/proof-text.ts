@@ -12,15 +12,6 @@ import type { Violation } from "./verdict.ts";
  */
 const drawnOperationsMax = 40;
 
-interface MinimizedHistoryText {
-  /**
-   * Lines of text with the header's assumptions: the initial stock, the limits, and whether the history is complete.
-   */
-  readonly premises: readonly string[];
-  readonly violation: Violation;
-  readonly picture: string;
-}
-
 /**
  * Describes the minimized history `proof`. `original` is the violation as it was found in the full history, which began
  * at `beganNs`. Those of the `cited` operations that `proof` has are always drawn.
@@ -30,7 +21,7 @@ export function describeMinimizedHistory(
   original: Violation,
   beganNs?: number,
   cited: readonly Operation[] = [],
-): MinimizedHistoryText {
+) {
   const found = findViolationInMinimizedHistory(proof, original) ?? { violation: original };
   const { violation } = found;
   const { operations } = proof;
@@ -55,7 +46,9 @@ function findViolationInMinimizedHistory(proof: Recording, { rule }: Violation):
   const violation = verdict.kind === "ok" ? undefined : verdict.violations.find((one) => one.rule === rule);
   return violation && { violation };
 }
-
+/**
+ * Lines of text with the header's assumptions: the initial stock, the limits, and whether the history is complete.
+ */
 function describeHeaderAssumptions(proof: Recording): readonly string[] {
   const { complete, initial = [], linked, rules } = proof.header;
   const hidden = reportsVolume(proof) ? {} : { volume: undefined };

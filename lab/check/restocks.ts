@@ -27,21 +27,6 @@ interface RestockingHeader extends HistoryHeader {
   readonly rules?: MarketLimits & { readonly restock?: RestockRule };
 }
 
-/**
- * Two versions of a history, without the restock rule in their header: one for the checker that uses log positions, and
- * one for the linearizability search.
- */
-interface HistoriesPerChecker {
-  readonly byPosition: Recording;
-  readonly searched: Recording;
-  /**
-   * Items whose restocks could not be inferred, so that the linearizability search cannot check their values exactly.
-   */
-  readonly unexplained: readonly string[];
-  /** Items that may have been restocked. The checker that uses log positions cannot predict their exact stock. */
-  readonly restocked: readonly string[];
-}
-
 export const restockRuleOf = ({ rules }: RestockingHeader): RestockRule | undefined => rules?.restock;
 
 /** Validates the header's restock rule. Returns an error message, or `undefined` if the rule is valid or absent. */
@@ -54,7 +39,11 @@ export function findRestockRuleError({ rules: { restock } = {} }: RestockingHead
     : `"restock" needs the non-negative integers "when" and "to", and "to" must be larger`;
 }
 
-export function accountForRestocks(history: Recording): HistoriesPerChecker {
+/**
+ * Returns two versions of a history, without the restock rule in their header: one for the checker that uses log
+ * positions, and one for the linearizability search.
+ */
+export function accountForRestocks(history: Recording) {
   const { operations } = history;
   const { rules: { restock, ...rules } = {}, initial = [], ...claims }: RestockingHeader = history.header;
   if (restock === undefined)
@@ -64,7 +53,11 @@ export function accountForRestocks(history: Recording): HistoriesPerChecker {
   const possible = operations.filter((one) => isWrite(one) && !isRefused(one));
   const shares = possible.flatMap((write) => splitIntoItemShares(write).map(({ item }) => ({ item, write })));
   const byItem = Map.groupBy(shares, ({ item }) => item);
+  /** Items that may have been restocked. The checker that uses log positions cannot predict their exact stock. */
   const restocked: string[] = [];
+  /**
+   * Items whose restocks could not be inferred, so that the linearizability search cannot check their values exactly.
+   */
   const unexplained: string[] = [];
   const inferred: Operation[] = [];
   for (const beginning of initial) {

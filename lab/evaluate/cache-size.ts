@@ -33,14 +33,7 @@ const workloadLabels = {
 
 type WorkloadKind = (typeof workloadKinds)[number];
 
-export interface CacheSizeResult {
-  readonly lookUps: number;
-  /** For each cache size and workload, the fraction of look-ups (0 to 1) that the cache answered. */
-  readonly rows: readonly {
-    readonly size: number;
-    readonly hitRate: Readonly<Record<WorkloadKind, number>>;
-  }[];
-}
+export type CacheSizeResult = Awaited<ReturnType<typeof measureCacheSizes>>;
 
 async function measureHitRate(load: WorkloadKind, client: TimedClient, lookUps: number): Promise<number> {
   const items = load === "popular" ? "zipf" : "uniform";
@@ -65,10 +58,11 @@ async function measureHitRate(load: WorkloadKind, client: TimedClient, lookUps: 
  * Measures the hit rates, starting a new market for each cache size. A standalone market is enough, because only the
  * front-end's cache matters.
  */
-export async function measureCacheSizes(trial: EvaluationOptions): Promise<CacheSizeResult> {
+export async function measureCacheSizes(trial: EvaluationOptions) {
   const { quick, signal } = trial;
   const { sizes, lookUps } = quick ? experimentSizes.quick : experimentSizes.full;
-  const rows: CacheSizeResult["rows"][number][] = [];
+  /** For each cache size and workload, the fraction of look-ups (0 to 1) that the cache answered. */
+  const rows = [];
   for (const size of sizes) {
     const small = experimentMarketOptions(itemCount, { cache: size, words: ["--standalone"] });
     const rates = await withMarkets({ small }, trial, async (markets) => {

@@ -24,18 +24,7 @@ interface Round {
 /** For each client, the sequence of look-ups and orders that it will send. */
 export type Workload = readonly (readonly Round[])[];
 
-export interface WorkloadResult {
-  /** The latencies by kind of request. A kind that never occurred is absent. */
-  readonly requests: Partial<Record<RequestKind, LatencySummary>>;
-  /** Look-ups that the cache answered. */
-  readonly hits: number;
-  readonly errors: number;
-  readonly firstError: string | undefined;
-  /**
-   * The number of wrong answers: stale look-ups, and orders that read back differently from how they were confirmed.
-   */
-  readonly mismatches: number;
-}
+export type WorkloadResult = Awaited<ReturnType<typeof runWorkload>>;
 
 /**
  * Draws `rounds` random look-ups for each client, each followed by an order with the given probability. The result is
@@ -59,11 +48,14 @@ export async function runWorkload(
   market: Pick<BazaarClient, "item" | "order" | "orderByNumber">,
   workload: Workload,
   signal: AbortSignal,
-): Promise<WorkloadResult> {
+) {
   const times = { lookup: new Histogram(), order: new Histogram(), query: new Histogram() };
   const lastOrderPositions = new Map<string, number>();
   const group = new ClientGroup();
-  let [hits, mismatches] = [0, 0];
+  /** Look-ups that the cache answered. */
+  let hits = 0;
+  /** The number of wrong answers: stale look-ups, and orders that read back differently from how they were confirmed. */
+  let mismatches = 0;
   const timed = <Reply extends { readonly facts: ReplyFacts }>(kind: RequestKind, reply: Reply): Reply => {
     times[kind].record(reply.facts.endNs - reply.facts.startNs);
     return reply;
@@ -110,6 +102,9 @@ export async function runWorkload(
     throw error;
   });
   const occurred = requestKinds.filter((kind) => times[kind].count > 0);
-  const requests = Object.fromEntries(occurred.map((kind) => [kind, times[kind].summary()]));
+  /** The latencies by kind of request. A kind that never occurred is absent. */
+  const requests: Partial<Record<RequestKind, LatencySummary>> = Object.fromEntries(
+    occurred.map((kind) => [kind, times[kind].summary()]),
+  );
   return { requests, hits, errors: errors.length, firstError: errors[0], mismatches };
 }

@@ -17,15 +17,7 @@ const extraConnections = httpLimits.connectionsRefusedAtOnce;
 /** A second counts as saturated if the event loop was busy for more than this share of it. */
 const saturationThreshold = 0.9;
 
-export interface FileBudget {
-  /** How many connections the buyers may have to each front-end. */
-  readonly connections: number;
-  /**
-   * A lower open-file limit (`ulimit -n`) for the market under rehearsal. It is set only if the simulated buyers cannot
-   * open as many connections as the front-ends would otherwise accept.
-   */
-  readonly copyFilesMax: number | undefined;
-}
+export type FileBudget = ReturnType<typeof computeFileBudget>;
 
 /**
  * Divides this process's file descriptors among the front-ends. `filesMax` is its limit on open files, if it has one.
@@ -33,12 +25,20 @@ export interface FileBudget {
 export function computeFileBudget(
   { buyers, frontends }: Pick<RehearsalOptions, "buyers" | "frontends">,
   filesMax = Number.POSITIVE_INFINITY,
-): FileBudget {
+) {
   const most = httpLimits.connections + extraConnections;
+  /** How many connections the buyers may have to each front-end. */
   const connections = Math.min(most, Math.max(8, Math.floor((filesMax - reservedFiles) / frontends)));
   const isShort = connections < Math.min(most, buyers / frontends);
   const lowered = Math.min(filesMax, Math.max(minMarketOpenFiles, connections + httpLimits.reservedFiles));
-  return { connections, copyFilesMax: isShort ? lowered : undefined };
+  return {
+    connections,
+    /**
+     * A lower open-file limit (`ulimit -n`) for the market under rehearsal. It is set only if the simulated buyers cannot
+     * open as many connections as the front-ends would otherwise accept.
+     */
+    copyFilesMax: isShort ? lowered : undefined,
+  };
 }
 
 /**

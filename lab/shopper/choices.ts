@@ -6,14 +6,7 @@ import { firstIndexWhere } from "../../src/lib/binary-search.ts";
 import { integerBetween, pick, type Random, seededRandom } from "../../src/lib/random.ts";
 import type { ShopOptions } from "./options.ts";
 
-export interface RandomChoices {
-  readonly item: () => string;
-  readonly quantity: () => number;
-  readonly side: () => Side;
-  /** Returns true with the given probability. */
-  readonly chance: (probability: number) => boolean;
-  readonly below: (count: number) => number;
-}
+export type RandomChoices = ReturnType<typeof createRandomChoices>;
 
 /** What the market allows in an order, which restricts a client's random choices. */
 export interface MarketLimits {
@@ -31,22 +24,23 @@ export function createRandomChoices(
   client: number,
   names: readonly string[],
   { oneSide, quantityMax }: MarketLimits,
-): RandomChoices {
+) {
   // Put the client's number into the upper 32 bits of the seed, so that each client gets its own random sequence.
   const random = seededRandom((options.seed % 2 ** 32) + (client % 2 ** 21) * 2 ** 32);
   const { low, high } = options.quantity;
   return {
     item: createItemPicker(options.items, names, random),
     quantity: () => Math.min(quantityMax, integerBetween(random, low, high)),
-    side: () => {
+    side: (): Side => {
       if (options.sides !== "mix") return options.sides;
       // Draw even if the market allows only one side, so that the client's later random choices are the same in every
       // market.
       const drawn = random() < 0.5 ? "buy" : "sell";
       return oneSide() ?? drawn;
     },
-    chance: (probability) => random() < probability,
-    below: (count) => integerBetween(random, 0, count - 1),
+    /** Returns true with the given probability. */
+    chance: (probability: number) => random() < probability,
+    below: (count: number) => integerBetween(random, 0, count - 1),
   };
 }
 

@@ -1,18 +1,11 @@
 /** Shows the progress of `bazaar shop` in one line of the terminal. */
 import { formatInteger } from "./report-text.ts";
-import { type RequestKind, recordOf, requestKinds, type ShopTally } from "./tally.ts";
+import { recordOf, requestKinds, type ShopTally } from "./tally.ts";
 
 /** The counters of a `shop` run at one moment. */
-export interface ShopSnapshot {
-  readonly atNs: number;
-  readonly shopping: boolean;
-  readonly rounds: number;
-  readonly placed: number;
-  readonly verified: number;
-  readonly answers: Readonly<Record<RequestKind, { readonly count: number; readonly sumNs: number }>>;
-}
+export type ShopSnapshot = ReturnType<typeof takeShopSnapshot>;
 
-export function takeShopSnapshot(tally: ShopTally, atNs: number): ShopSnapshot {
+export function takeShopSnapshot(tally: ShopTally, atNs: number) {
   const { isShopping: shopping, latencies } = tally;
   const { rounds, ordersPlaced: placed, ordersVerified: verified } = tally.counts;
   const answers = recordOf(requestKinds, (kind) => ({

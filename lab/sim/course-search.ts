@@ -31,21 +31,7 @@ export interface ViolationProof {
   readonly recording: Recording;
 }
 
-export interface ViolationSearch {
-  readonly histories: number;
-  /** The number of histories that the checkers rejected, because no sequential execution explains their answers. */
-  readonly rejected: number;
-  readonly operations: number;
-  /**
-   * The number of histories that prove each kind of violation; one history may prove several. `other` counts rejected
-   * histories that prove none of the known kinds.
-   */
-  readonly counts: Readonly<Partial<Record<ViolationKind | "other", number>>>;
-  readonly proofs: readonly ViolationProof[];
-  /** The kinds of violation that the search was required to find, but did not. */
-  readonly missing: readonly ViolationKind[];
-  readonly realSeconds: number;
-}
+export type ViolationSearch = Awaited<ReturnType<typeof searchViolations>>;
 
 /** The wall-clock time limit for one history. */
 const historyLimitMs = 120_000;
@@ -89,12 +75,17 @@ function inSeedOrder(from: number, take: (answer: TaskResult) => boolean): (answ
  * Simulates one seed after another, and collects the violations found. Rejects if a run crashes instead of producing a
  * verdict.
  */
-export async function searchViolations(options: ViolationSearchOptions): Promise<ViolationSearch> {
+export async function searchViolations(options: ViolationSearchOptions) {
   const began = performance.now();
   const { protocol, from, faults, model, workers } = options;
   const requiredViolations = expectations[protocol].knownViolations;
+  /**
+   * The number of histories that prove each kind of violation; one history may prove several. `other` counts rejected
+   * histories that prove none of the known kinds.
+   */
   const counts: Partial<Record<ViolationKind | "other", number>> = {};
   const proofs = new Map<ViolationKind, ViolationProof>();
+  /** `rejected` counts the histories for which no sequential execution explains the answers. */
   const sums = { histories: 0, rejected: 0, operations: 0 };
   let failure: string | undefined;
   const count = (answer: TaskResult): boolean => {
@@ -131,6 +122,7 @@ export async function searchViolations(options: ViolationSearchOptions): Promise
     ...sums,
     counts,
     proofs: typedKeys(violationDescriptions).flatMap((kind) => proofs.get(kind) ?? []),
+    /** The kinds of violation that the search was required to find, but did not. */
     missing: faults && model === undefined ? requiredViolations.filter((kind) => !proofs.has(kind)) : [],
     realSeconds: (performance.now() - began) / 1_000,
   };
@@ -161,6 +153,7 @@ export function formatSearch(result: ViolationSearch, options: ViolationSearchOp
     const after = `seed ${proof.seed}, ${ordinal(proof.histories)} history`;
     return `${formatViolation(proof, expectations[options.protocol].orderNumbers)}\n    ${after}: ${proof.replay}\n`;
   });
+  /** `rejected` counts the histories for which no sequential execution explains the answers. */
   const sums = `${histories} histories, ${operations} operations, ${rejected} histories rejected, ${realSeconds.toFixed(1)} s`;
   return [
     ...told,

@@ -27,21 +27,15 @@ import {
 import { evaluateRemote, renderRemotePage } from "../../evaluate/remote.ts";
 import { refuseRealShopAt } from "../real-shop-at-url.ts";
 
-interface ReportFile {
-  readonly path: string;
-  finish(page: string): void;
-  /** Deletes the unfinished report file, and the directories that were created for it. */
-  discard(): void;
-}
-
 /**
  * Prepares the report file, so that an unwritable directory fails now and not after ten minutes of measuring. An
  * existing report stays until the new one is complete; nothing else in the directory is touched.
  */
-function openReportFile(directory: string): ReportFile {
+function openReportFile(directory: string) {
   const path = join(directory, "index.html");
   const part = `${path}.part`;
   let created = 0;
+  /** Deletes the unfinished report file, and the directories that were created for it. */
   const discard = (): void => {
     rmSync(part, { force: true });
     // Remove the directories that `openReportFile` created, innermost first. One that is no longer empty stays.

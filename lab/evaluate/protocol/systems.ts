@@ -49,17 +49,13 @@ export function clientOptions({ url }: Market, dialect: DialectName): Partial<Sh
   return { url, dialect, items, clients: workloadClientCount };
 }
 
-export interface ClientCounts {
-  readonly orders: number;
-  /** Requests without a usable answer. The stock is ample, so refused orders count too. */
-  readonly errors: number;
-  readonly mismatches: number;
-}
+export type ClientCounts = ReturnType<typeof clientCounts>;
 
-export function clientCounts(report: ShopReport): ClientCounts {
+export function clientCounts(report: ShopReport) {
   const refused = Object.values(report.ordersRefused).reduce((sum, count) => sum + count, 0);
   return {
     orders: report.ordersPlaced,
+    /** Requests without a usable answer. The stock is ample, so refused orders count too. */
     errors: report.errors + report.ordersUnknown + refused,
     mismatches: report.mismatchesTotal,
   };

@@ -21,33 +21,26 @@ const shareOfRunsWithKeys = 0.25;
 const accessSalt = 0x67_617465;
 const operatorSecret = "the-operators-token";
 
-interface AccessPlan {
-  /**
-   * Whether the market requires API keys from the start (`up --access shop`). Otherwise it starts open, and the
-   * operator turns that requirement on later.
-   */
-  readonly startsClosed: boolean;
-  readonly switchesAccess: boolean;
-  /**
-   * Whether the operator authenticates with `BAZAAR_TOKEN`. Otherwise the operator uses the local token that `bazaar`
-   * subcommands use.
-   */
-  readonly hasToken: boolean;
-  /** Whether a front-end may miss the operator's first changes, and so not know that the market has keys. */
-  readonly beginsLate: boolean;
-}
-
 /**
  * Derives a run's access settings from its seed. Returns `undefined` if the run uses no API keys, and its market stays
  * open to everyone.
  */
-function drawAccessPlan(seed: number): AccessPlan | undefined {
+function drawAccessPlan(seed: number) {
   const drawn = seededRandom(seed ^ accessSalt);
   if (drawn() >= shareOfRunsWithKeys) return undefined;
   return {
+    /**
+     * Whether the market requires API keys from the start (`up --access shop`). Otherwise it starts open, and the
+     * operator turns that requirement on later.
+     */
     startsClosed: drawn() < 0.5,
     switchesAccess: drawn() < 0.5,
+    /**
+     * Whether the operator authenticates with `BAZAAR_TOKEN`. Otherwise the operator uses the local token that `bazaar`
+     * subcommands use.
+     */
     hasToken: drawn() < 0.5,
+    /** Whether a front-end may miss the operator's first changes, and so not know that the market has keys. */
     beginsLate: drawn() < 0.5,
   };
 }
