@@ -66,7 +66,7 @@ export async function measureCacheSizes(trial: EvaluationOptions) {
   for (const size of sizes) {
     const small = experimentMarketOptions(itemCount, { cache: size, words: ["--standalone"] });
     const rates = await withMarkets({ small }, trial, async (markets) => {
-      using client = openTimedClient(markets.small.url, signal);
+      const client = openTimedClient(markets.small.url, signal);
       const popular = await measureHitRate("popular", client, lookUps);
       const uniform = await measureHitRate("uniform", client, lookUps);
       return { popular, uniform, ordering: await measureHitRate("ordering", client, lookUps) };

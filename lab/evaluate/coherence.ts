@@ -63,8 +63,7 @@ export async function measureCoherence(pair: MarketPair, trial: EvaluationOption
 
 async function buyAndRead(pair: MarketPair, { quick, signal }: EvaluationOptions): Promise<CoherenceResult> {
   const count = quick ? buyCounts.quick : buyCounts.full;
-  using open = new DisposableStack();
-  const clients = recordOf(cacheVariants, (cache) => open.use(openTimedClient(pair[cache].url, signal)));
+  const clients = recordOf(cacheVariants, (cache) => openTimedClient(pair[cache].url, signal));
   const buys = recordOf(cacheVariants, (): TierTimes[] => []);
   const reads = recordOf(readKinds, (): { first: TimedReply; second: TimedReply }[] => []);
   while (buys.uncached.length < count) {

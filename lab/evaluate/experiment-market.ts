@@ -46,17 +46,20 @@ export async function withMarkets<Result, Name extends string>(
   { quick, signal }: EvaluationOptions,
   use: (markets: Readonly<Record<Name, Market>>) => Promise<Result>,
 ): Promise<Result> {
-  await using started = new AsyncDisposableStack();
   const markets = {} as Record<Name, Market>;
-  for (const name of Object.keys(options) as Name[]) {
+  try {
+    for (const name of Object.keys(options) as Name[]) {
+      signal.throwIfAborted();
+      markets[name] = await Market.start(options[name]);
+    }
+    // Wait for the initial transfer of leadership, which would disturb the measurements. A quick run skips this, since
+    // its figures are rough anyway.
+    if (!quick) for (const market of Object.values<Market>(markets)) await market.awaitPreferredLeader();
     signal.throwIfAborted();
-    markets[name] = started.adopt(await Market.start(options[name]), (market) => market.close());
+    return await use(markets);
+  } finally {
+    await Promise.all(Object.values<Market>(markets).map((market) => market.close()));
   }
-  // Wait for the initial transfer of leadership, which would disturb the measurements. A quick run skips this, since
-  // its figures are rough anyway.
-  if (!quick) for (const market of Object.values<Market>(markets)) await market.awaitPreferredLeader();
-  signal.throwIfAborted();
-  return await use(markets);
 }
 
 /**

@@ -97,17 +97,20 @@ export async function measureLatency(
 ): Promise<readonly LatencyMeasurement[]> {
   const rounds = quick ? roundCounts.quick : roundCounts.full;
   const items = experimentItems(10).map(({ name }) => name);
-  using open = new DisposableStack();
   const targets = cacheVariants.map((cache) => {
     const client = new BazaarClient({ url: pair[cache].url, connections: workloadClientCount });
-    return { cache, items, client: open.adopt(client, () => client.close()) };
+    return { cache, items, client };
   });
-  const near = await measureMarketLatencies(targets, "loopback", rounds.loopback, signal);
-  for (const cache of cacheVariants)
-    await pair[cache].ask({ verb: "slow", name: "frontends", delayMs: oneWayDelayMs, loss: 0 });
-  const far = await measureMarketLatencies(targets, "distant", rounds.distant, signal);
-  for (const cache of cacheVariants) await pair[cache].ask({ verb: "heal" });
-  return [...near, ...far];
+  try {
+    const near = await measureMarketLatencies(targets, "loopback", rounds.loopback, signal);
+    for (const cache of cacheVariants)
+      await pair[cache].ask({ verb: "slow", name: "frontends", delayMs: oneWayDelayMs, loss: 0 });
+    const far = await measureMarketLatencies(targets, "distant", rounds.distant, signal);
+    for (const cache of cacheVariants) await pair[cache].ask({ verb: "heal" });
+    return [...near, ...far];
+  } finally {
+    for (const { client } of targets) client.close();
+  }
 }
 
 export function latencyChart(title: string, series: LineChart["series"], yMax = 0): LineChart {

@@ -58,8 +58,7 @@ export async function measureTiers(
   { quick, signal }: EvaluationOptions,
 ): Promise<TierResult> {
   const count = quick ? requestCounts.quick : requestCounts.full;
-  using open = new DisposableStack();
-  const clients = recordOf(cacheVariants, (cache) => open.use(openTimedClient(pair[cache].url, signal)));
+  const clients = recordOf(cacheVariants, (cache) => openTimedClient(pair[cache].url, signal));
   const samples = recordOf(cacheVariants, () => recordOf(operations, (): TierTimes[] => []));
   const takeTurn = async (operation: Operation): Promise<void> => {
     for (const cache of cacheVariants)

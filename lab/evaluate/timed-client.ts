@@ -69,12 +69,12 @@ export function averageTimes(all: readonly TierTimes[]): TierTimes {
   return { ...reached("catalog"), ...reached("order"), frontend: mean("frontend"), client: mean("client") };
 }
 
-export interface TimedClient extends Disposable {
+export interface TimedClient {
   /** Sends a GET, or a POST if there is a body. Rejects if the status is not 200, or if the run has been stopped. */
   send(path: string, body?: object): Promise<TimedReply>;
 }
 
-/** For `isInclusive`, see `parseTierTimes`. */
+/** The connection ends when the market stops. For `isInclusive`, see `parseTierTimes`. */
 export function openTimedClient(url: string, signal: AbortSignal, isInclusive = false): TimedClient {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   return {
@@ -86,6 +86,5 @@ export function openTimedClient(url: string, signal: AbortSignal, isInclusive = 
       const times = parseTierTimes(headers.get("server-timing") ?? "", tookMs, isInclusive);
       return { times, cache: headers.get("x-cache") };
     },
-    [Symbol.dispose]: () => agent.destroy(),
   };
 }

@@ -6,11 +6,14 @@ import type { Market } from "./market.ts";
 
 /** Returns each order line in the database of one of Bazaar's replicas, with its order's fields. */
 export async function readStoredLines(market: Market, replica: string) {
-  using open = new DisposableStack();
-  const database = open.adopt(await openDatabaseAtPosition(market.data, replica), (one) => one.close());
-  return [...database.orders(database.position)].flatMap(({ order }) =>
-    order.lines.map((line) => ({ ...order, ...line })),
-  );
+  const database = await openDatabaseAtPosition(market.data, replica);
+  try {
+    return [...database.orders(database.position)].flatMap(({ order }) =>
+      order.lines.map((line) => ({ ...order, ...line })),
+    );
+  } finally {
+    database.close();
+  }
 }
 
 /** Returns the text of a published server's file, which is empty if there is none yet. */

@@ -291,7 +291,6 @@ export function createCheckedClient(shop: ShopRunContext, client: number) {
     },
   };
 }
-export type CheckedClient = ReturnType<typeof createCheckedClient>;
 
 /** Bazaar's typed client does not expose its HTTP messages, so its answers are shown as parsed. */
 function formatAnswer(request: string, { facts, exchange, ...parsed }: Reply): string {

@@ -24,10 +24,9 @@ export async function compareTiers(
   const count = quick ? 30 : 1_000;
   const warmUpCount = count / 5;
   const samples = new Map<string, TierTimes[]>();
-  using open = new DisposableStack();
   const clients = systems.flatMap((system) =>
     cacheVariants.map((cache) => {
-      const client = open.use(openTimedClient(markets[system][cache].url, signal, system === "protocol"));
+      const client = openTimedClient(markets[system][cache].url, signal, system === "protocol");
       return { system, cache, client };
     }),
   );

@@ -188,4 +188,3 @@ export function createMessageLabeller(hasLeader: boolean, codecs: Codecs["http"]
     },
   };
 }
-export type PublishedMessageLabeller = ReturnType<typeof createMessageLabeller>;

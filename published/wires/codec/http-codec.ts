@@ -135,4 +135,3 @@ export function createHttpCodec(allRoutes: readonly Route[], notation: Notation,
     },
   };
 }
-export type HttpCodec = ReturnType<typeof createHttpCodec>;

@@ -176,4 +176,3 @@ export function createRouteCodec(notation: Notation, commonReplies: readonly Rou
     },
   };
 }
-export type RouteCodec = ReturnType<typeof createRouteCodec>;
