@@ -92,7 +92,7 @@ export function accountForRestocks(history: Recording) {
   return {
     byPosition: { header: without(restocked), operations },
     searched: {
-      header: { ...without(unexplained), positions: false },
+      header: { ...without(unexplained), positions: false as const },
       operations: [...operations, ...inferred],
     },
     unexplained,

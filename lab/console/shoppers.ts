@@ -311,4 +311,3 @@ export function createShoppers(options: ShopperOptions) {
     },
   };
 }
-export type Shoppers = ReturnType<typeof createShoppers>;

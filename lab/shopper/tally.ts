@@ -24,7 +24,7 @@ const errorMessagesMax = 20;
 const recentNumbersMax = 2 ** 16;
 
 /** The counters that the report shows unchanged. */
-export class ShopCounts {
+class ShopCounts {
   rounds = 0;
   ordersPlaced = 0;
   /** Orders whose retry got the stored reply of an earlier attempt with the same idempotency key. */

@@ -73,4 +73,3 @@ export function createNemesis(options: NemesisOptions, print: (line: string) => 
     },
   };
 }
-export type Nemesis = ReturnType<typeof createNemesis>;

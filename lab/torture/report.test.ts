@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TimelineEvent } from "../../src/protocol/timeline.ts";
-import { countEvents, distinctWarnings } from "./report.ts";
+import { countEvents, distinctWarnings } from "./event-summary.ts";
 
 test("the torture report counts elections and resent orders from the events, and lists a repeated warning only once", () => {
   const warning = { kind: "warning", message: "no majority answers" } as const;

@@ -7,6 +7,7 @@
 import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Market } from "../../lab/harness/market.ts";
+import { countEvents } from "../../lab/torture/event-summary.ts";
 import type { InjectedFault } from "../../lab/torture/fault-injector.ts";
 import type { FaultKind, FaultTarget } from "../../lab/torture/fault-kinds.ts";
 import type { LoadOptions } from "../../lab/torture/load-generator.ts";
@@ -15,7 +16,6 @@ import {
   type RecordedRunOptions,
   runRecordedLoad,
 } from "../../lab/torture/recorded-run.ts";
-import { countEvents } from "../../lab/torture/report.ts";
 import { drawFault } from "../../lab/torture/schedule.ts";
 import { testMarket } from "../../lab/torture/test-market.ts";
 import { longestGapMs, quantile } from "../../lab/torture/write-gaps.ts";

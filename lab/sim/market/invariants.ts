@@ -16,8 +16,6 @@ interface ReplicaProgress {
   readonly position: number;
 }
 
-export type Invariants = ReturnType<typeof createInvariants>;
-
 export function createInvariants(
   schedule: Schedule,
   findRowProblem: (rows: ReplicaRows) => string | undefined,

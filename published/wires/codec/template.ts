@@ -44,7 +44,7 @@ export const spacedJson = (value: unknown): string =>
   JSON.stringify(value, undefined, 1).replace(/(,?)\n */g, (_, comma: string) => comma && ", ");
 
 /** The name of the placeholder that is the whole template. Its value keeps its JSON type. */
-export function solePlaceholder(template: unknown): string | undefined {
+function solePlaceholder(template: unknown): string | undefined {
   const [, name] = typeof template === "string" ? template.split(placeholderPattern) : [];
   return template === `{${name}}` ? name : undefined;
 }
