@@ -165,7 +165,7 @@ test("every button, field and screen that the office's guides name in bold is a 
     .map(readRepositoryFile)
     .join("");
   const labels = new Set(source.split(/["`<>{}$:]/).map((text) => text.trim()));
-  const labelsFromExampleData = ["Mug", "Shirt", "Ship Qty: 6 units"];
+  const labelsFromExampleData = ["Mug", "Shirt", "Ship Qty"];
   const office = parseContents(readRepositoryFile).find(({ title }) => title === "Office");
   const names = (office?.entries ?? [])
     .flatMap(({ path }) =>

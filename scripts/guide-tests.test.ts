@@ -30,6 +30,7 @@ const guidesByTest: Readonly<Record<string, string>> = {
 
 /** The pages that have no worked example, with the reason. */
 const withoutExample: Readonly<Record<string, string>> = {
+  "build/imports": "It has the exact rules behind the examples of office/import-files.",
   "course/tour": "Its reader only reads code. documents.test.ts checks the functions that it names.",
   "operate/compatibility":
     "It lists promises, which the tests in test/frozen and of the released data check.",

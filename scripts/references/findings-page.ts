@@ -13,7 +13,7 @@ export function findingsPage(): MarkdownBlocks {
     "Each problem and warning of an import has a `code`, its `facts` and its `remedies`. A code has the same effect for every caller.",
     [
       "- **refuses**: Bazaar imports nothing until you correct the file or apply a remedy. In a tracking table, a problem that depends on the order stops only its parcel.",
-      "- **asks**: Bazaar imports nothing until you [answer](../office/import-files.md#questions).",
+      "- **asks**: Bazaar imports nothing until you [answer](../build/imports.md#questions).",
       "- **warns**: Bazaar imports the file, and reports the finding.",
     ].join("\n"),
     markdownTable(["code", "effect", "meaning"], rows),
