@@ -11,29 +11,28 @@ for (const [what, bytes] of [
   ["UTF-8", Buffer.from(text)],
   ["UTF-8 with a byte order mark", Buffer.from(`\ufeff${text}`)],
   ["UTF-16 with a byte order mark", Buffer.concat([Buffer.of(0xff, 0xfe), utf16])],
-  ["UTF-16 without one", utf16],
   ["UTF-16, big-endian", Buffer.concat([Buffer.of(0xfe, 0xff), Buffer.from(utf16).swap16()])],
-  ["UTF-16, big-endian, without a byte order mark", Buffer.from(utf16).swap16()],
 ] as const) {
   test(`a text file encoded as ${what} is decoded correctly`, () =>
     assert.deepEqual(decodeTextFile(bytes), { ok: true, text }));
 }
 
-test("an empty file is decoded as an empty string", () => {
-  assert.deepEqual(decodeTextFile(Buffer.of()), { ok: true, text: "" });
+test("an empty file and a written U+FFFD are decoded as they are", () => {
+  for (const text of ["", "\ufffd"]) assert.deepEqual(decodeTextFile(Buffer.from(text)), { ok: true, text });
 });
 
 for (const [what, bytes, problem] of [
   [
     "a code page",
     Buffer.from('{\n  "name": "Käse"\n}', "latin1"),
-    /^is not UTF-8: the byte 0xE4 in line 2 .* Save the file as UTF-8/,
+    /another encoding.* in line 2\. Save the file as UTF-8/,
   ],
-  ["UTF-8 that is cut off", Buffer.from("ä").subarray(0, 1), /^is not UTF-8: the byte 0xC3 in line 1/],
-  ["a cut after U+FFFD", Buffer.from("\ufffd\n\uffee").subarray(0, -1), /the byte 0xEF in line 2/],
-  ["UTF-32", Buffer.of(0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0), /^is in UTF-32/],
-  ["UTF-32 without a mark", Buffer.of(0x7b, 0, 0, 0, 0x7d, 0, 0, 0), /^is in UTF-32/],
-  ["half of UTF-16", Buffer.of(0xff, 0xfe, 0x7b), /^is invalid UTF-16/],
+  ["UTF-8 that is cut off", Buffer.from("ä").subarray(0, 1), /another encoding.* in line 1/],
+  ["UTF-16 without a mark", Buffer.from("{}", "utf16le"), /^has zero bytes, as UTF-16/],
+  ["UTF-16, big-endian, without a mark", Buffer.from("{}", "utf16le").swap16(), /^has zero bytes, as UTF-16/],
+  ["UTF-32", Buffer.of(0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0), /UTF-32/],
+  ["UTF-32 without a mark", Buffer.of(0x7b, 0, 0, 0, 0x7d, 0, 0, 0), /UTF-32/],
+  ["half of UTF-16", Buffer.of(0xff, 0xfe, 0x7b), /another encoding.* in line 1/],
 ] as const) {
   test(`a text file in an unsupported or broken encoding (${what}) is refused with an explanation`, () => {
     const decoded = decodeTextFile(bytes);

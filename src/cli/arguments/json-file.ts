@@ -1,44 +1,27 @@
 import { type JSONPath, type JSONVisitor, visit } from "jsonc-parser";
+import { markedEncoding } from "../../lib/byte-order-mark.ts";
 
 export type DecodedText =
   | { readonly ok: true; readonly text: string }
   /** `problem` completes a sentence that begins with the file's name, and says what to do. */
   | { readonly ok: false; readonly problem: string };
 
-type Encoding = "utf-8" | "utf-16le" | "utf-16be" | "utf-32";
+const refusal = (problem: string): DecodedText => ({
+  ok: false,
+  problem: `${problem}. Save the file as UTF-8.`,
+});
 
-/**
- * Detects the encoding by the byte order mark or, without one, by the zero bytes of the first characters: JSON begins
- * with ASCII characters.
- */
-function detectEncoding([a, b, c, d]: Uint8Array): Encoding {
-  if (a === 0 && b === 0) return "utf-32";
-  if (b === 0 && d === 0 && a !== undefined) return c === 0 ? "utf-32" : "utf-16le";
-  if (a === 0xff && b === 0xfe) return c === 0 && d === 0 ? "utf-32" : "utf-16le";
-  return (a === 0xfe && b === 0xff) || (a === 0 && c === 0) ? "utf-16be" : "utf-8";
-}
-
-/** Describes the first byte that is not valid UTF-8, such as "the byte 0xE4 in line 2". */
-function describeInvalidByte(bytes: Uint8Array): string {
-  const repaired = Buffer.from(Buffer.from(bytes).toString());
-  const firstChange = repaired.findIndex((byte, i) => byte !== bytes[i]);
-  // Decoding has replaced the invalid bytes by U+FFFD, whose first bytes may equal theirs.
-  const at = repaired.lastIndexOf("\ufffd", firstChange);
-  const line = repaired.toString("utf8", 0, at).split("\n").length;
-  return `the byte 0x${bytes[at]?.toString(16).toUpperCase()} in line ${line}`;
-}
-
+/** Reads UTF-8, or the encoding that a byte order mark names. */
 export function decodeTextFile(bytes: Uint8Array): DecodedText {
-  const encoding = detectEncoding(bytes);
-  if (encoding === "utf-32") return { ok: false, problem: "is in UTF-32. Save the file as UTF-8." };
+  const encoding = markedEncoding(bytes);
   try {
-    return { ok: true, text: new TextDecoder(encoding, { fatal: true }).decode(bytes) };
+    const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    return text.includes("\0") ? refusal("has zero bytes, as UTF-16 and UTF-32 do") : { ok: true, text };
   } catch {
-    const problem =
-      encoding === "utf-8"
-        ? `is not UTF-8: ${describeInvalidByte(bytes)} belongs to another encoding, such as Windows-1252. Save the file as UTF-8.`
-        : "is invalid UTF-16: a character is incomplete. Save the file as UTF-8.";
-    return { ok: false, problem };
+    const [valid = ""] = new TextDecoder(encoding).decode(bytes).split("\ufffd", 1);
+    return refusal(
+      `has bytes of another encoding, such as Windows-1252, in line ${valid.split("\n").length}`,
+    );
   }
 }
 

@@ -77,7 +77,7 @@ describe("the --market flag", () => {
   test("a market file in Latin-1 is refused, with the first invalid byte and its line", async () => {
     const items = [{ name: "Käse", price: 4.5, quantity: 10 }];
     writeFileSync(file, JSON.stringify({ ...garden, items }), "latin1");
-    assert.match((await refusal(file)).message, /my-market\.json is not UTF-8: the byte 0xE4 in line 1/);
+    assert.match((await refusal(file)).message, /my-market\.json has bytes of another encoding.* in line 1/);
   });
 
   test("duplicate fields in a market file are reported together with its other problems", async () => {
@@ -108,7 +108,7 @@ describe("the --market flag", () => {
     const items = [{ name: "Käse  ", price: 4.5, quantity: 1 }];
     writeFileSync(file, JSON.stringify({ ...garden, currency: "EUE", items }), "latin1");
     assert.deepEqual(await chooseMarket(file, directory), market);
-    assert.match((await refusal(file)).message, /is not UTF-8/);
+    assert.match((await refusal(file)).message, /has bytes of another encoding/);
   });
 
   longTest(

@@ -5,6 +5,7 @@
 
 import { isUtf8 } from "node:buffer";
 import { setImmediate } from "node:timers/promises";
+import { markedEncoding } from "../../lib/byte-order-mark.ts";
 import { type Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
 import { askForEncoding, remedy, saveAsCsvAdvice } from "../findings/remedies.ts";
 
@@ -15,12 +16,6 @@ const unreadableSignatures = [
   ["\x1f\x8b", "compressed; unpack it first"],
   ["\xff\xfe\0\0", "in UTF-32, which is not supported"],
   ["\0\0\xfe\xff", "in UTF-32, which is not supported"],
-] as const;
-
-const byteOrderMarks = [
-  ["\xef\xbb\xbf", "utf-8"],
-  ["\xff\xfe", "utf-16le"],
-  ["\xfe\xff", "utf-16be"],
 ] as const;
 
 const commonEncodings = {
@@ -38,7 +33,7 @@ export async function encodingOf(bytes: Uint8Array, chosen: string | undefined):
   const start = String.fromCharCode(...bytes.subarray(0, 4));
   const [, kind] = unreadableSignatures.find(([signature]) => start.startsWith(signature)) ?? [];
   if (kind !== undefined) return finding.unreadableFile`The file is ${kind}. ${saveAsCsvAdvice}`;
-  const [, label = chosen] = byteOrderMarks.find(([mark]) => start.startsWith(mark)) ?? [];
+  const label = markedEncoding(bytes) ?? chosen;
   if (label !== undefined) return resolveLabel(label);
   if (start.includes("\0"))
     return finding.unknownEncoding`The file has zero bytes, as UTF-16 does, but no byte order mark. Save it as CSV UTF-8, or use ${encodingRemedy("utf-16le", "UTF-16")} or ${encodingRemedy("utf-16be", "UTF-16, big-endian")}.`;
