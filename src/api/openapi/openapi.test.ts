@@ -203,7 +203,9 @@ describe("the OpenAPI document", () => {
         const url = path
           .replace("{number}", `${order}`)
           .replace("{id}", entry ? Reflect.get(entry, "id") : id)
-          .replace(/{\w+}/, path.startsWith("/sales") ? "drop" : "FishCo");
+          .replace(/{\w+}/, path.startsWith("/sales") ? "drop" : "FishCo")
+          // This market's items have no skus, so the import asks whether the example's item is new.
+          .replace("/stocks/import", "$&?similar=new");
         const headers = { "content-type": type, ...localTokenHeaders };
         const answer = await world.get(url, { method: method.toUpperCase(), headers, body });
         assert.equal(answer.status, 200, `${method} ${path} ${body}: ${answer.body.error?.message}`);
