@@ -14,9 +14,9 @@ import {
   changeSourcesForOrder,
 } from "../../market/state/changes-page.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
-import { changeRangeFinder } from "./indexes/change-index.ts";
 import { keyFinder } from "./indexes/key-finder.ts";
 import { orderFinder } from "./indexes/order-finder.ts";
+import { changeRangeFinder } from "./search/change-index.ts";
 import { customerJournalFinder } from "./search/search-finder.ts";
 import { changeSourcesReader } from "./tables/change-sources.ts";
 import { type JournalColumns, journalFromColumns } from "./tables/columns.ts";

@@ -1,8 +1,8 @@
 /** Verifies that the index of changes finds each change up to its mark. Surplus entries are harmless. */
 import { schema } from "../../../app/schema.ts";
 import { mergeByPosition } from "../../../market/state/changes-page.ts";
-import { changeMarkSql, hashesOfRow, hourOf, type Stretch } from "../indexes/change-index.ts";
 import { liveRunsReader, runSearcher } from "../indexes/sorted-runs.ts";
+import { changeMarkSql, hashesOfRow, hourOf, type Stretch } from "../search/change-index.ts";
 import { changeSourcesReader } from "../tables/change-sources.ts";
 import { type Check, rowsPerTransaction } from "./check.ts";
 

@@ -1,6 +1,6 @@
 /** Verifies the structure of the file. Reading rows relies on it: a search in a damaged tree may never end. */
 import Database from "better-sqlite3";
-import { changeMarkSql } from "../indexes/change-index.ts";
+import { changeMarkSql } from "../search/change-index.ts";
 import { hasFormat, upgradeFile } from "../tables/file-upgrades.ts";
 import { allTablesSql, runIndexes } from "../tables/sql-schema.ts";
 import type { Check } from "./check.ts";

@@ -14,10 +14,10 @@ import { schema } from "../../../app/schema.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { type ChangesFilter, mergeByPosition } from "../../../market/state/changes-page.ts";
 import { toReadFailure } from "../file/file-failure.ts";
+import { hashOfItem } from "../indexes/order-hashes.ts";
+import { runWriter } from "../indexes/run-writer.ts";
+import { ascendingRunSearcher, liveRunsReader, runSearcher } from "../indexes/sorted-runs.ts";
 import { changeSourcesReader, type PositionRange } from "../tables/change-sources.ts";
-import { hashOfItem } from "./order-hashes.ts";
-import { runWriter } from "./run-writer.ts";
-import { ascendingRunSearcher, liveRunsReader, runSearcher } from "./sorted-runs.ts";
 
 export const changeMarkSql = "ifnull((SELECT position FROM change_mark), 0)";
 

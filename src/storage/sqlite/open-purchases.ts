@@ -9,21 +9,21 @@
  * reviews all old refunds once.
  */
 import type Database from "better-sqlite3";
-import { needsStaff, purchaseForApi } from "../../../features/orders/shown-purchase.ts";
-import { firstIndexWhere } from "../../../lib/binary-search.ts";
-import type { OrderNumber } from "../../../lib/units.ts";
-import { currentDigest, referenceDigest } from "../../../market/money/order-payment.ts";
+import { needsStaff, purchaseForApi } from "../../app/purchase-needs.ts";
+import { firstIndexWhere } from "../../lib/binary-search.ts";
+import type { OrderNumber } from "../../lib/units.ts";
+import { currentDigest, referenceDigest } from "../../market/money/order-payment.ts";
 import {
   formerReferencesOf,
   gatherPurchase,
   isUnsettled,
   numbersOf,
   referencesOf,
-} from "../../../market/money/purchase.ts";
-import type { OrderState } from "../../../market/tables/rows.ts";
-import { noStateFailure } from "../read-failures.ts";
-import { readState, readUnfinishedCopyHash } from "../tables/tables.ts";
-import { sharedPaymentFinder } from "./shared-payments.ts";
+} from "../../market/money/purchase.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { sharedPaymentFinder } from "./indexes/shared-payments.ts";
+import { noStateFailure } from "./read-failures.ts";
+import { readState, readUnfinishedCopyHash } from "./tables/tables.ts";
 
 const ordersPerStep = 64;
 /** Once this many payments of dropped purchases are remembered, in about 20 MB, further purchases stay candidates. */

@@ -1,5 +1,5 @@
 /** Draws a shop's history through the real rules: sales, refunds, erasures, restores and wrong clocks. */
-import { idempotencyKeyId, named } from "../../../app/fixture.test-support.ts";
+import { idempotencyKeyId, named } from "../../app/fixture.test-support.ts";
 import {
   apply,
   type Command,
@@ -8,11 +8,11 @@ import {
   encodeCommand,
   latestRules,
   schema,
-} from "../../../app/schema.ts";
-import { integerBetween, seededRandom } from "../../../lib/random.ts";
-import { position } from "../../../lib/units.ts";
-import type { RowChanges } from "../../../market/state/state.ts";
-import { StoredRowCache } from "../../../market/state/stored-rows.ts";
+} from "../../app/schema.ts";
+import { integerBetween, seededRandom } from "../../lib/random.ts";
+import { position } from "../../lib/units.ts";
+import type { RowChanges } from "../../market/state/state.ts";
+import { StoredRowCache } from "../../market/state/stored-rows.ts";
 
 const hourMs = 3_600_000;
 export const itemNames = ["Cup", "Pot", "Tea", "Set", "Rare"];

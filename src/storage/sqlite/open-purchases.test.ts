@@ -1,21 +1,21 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import Database from "better-sqlite3";
-import { testSeed } from "../../../../scripts/test-seed.ts";
-import { goods, idempotencyKeyId, named, order, Shop } from "../../../app/fixture.test-support.ts";
-import { type Command, decodeCommand, encodeCommand, latestRules } from "../../../app/schema.ts";
-import { needsStaff, purchaseForApi } from "../../../features/orders/shown-purchase.ts";
-import { byDepth } from "../../../lib/depth.test-support.ts";
-import { logIndex, orderNumber, term } from "../../../lib/units.ts";
-import { currentDigest, currentReference } from "../../../market/money/order-payment.ts";
-import { isUnsettled } from "../../../market/money/purchase.ts";
-import type { OrderState } from "../../../market/tables/rows.ts";
-import { findAllOrders } from "../../store/all-pages.test-support.ts";
-import { openMemoryStore } from "../../store/memory-store.ts";
-import { prepareOrderQueries } from "../order-queries.ts";
-import { allTablesSql } from "../tables/sql-schema.ts";
-import { createMemoryDatabase, entriesWriter } from "../write-entries.test-support.ts";
+import { testSeed } from "../../../scripts/test-seed.ts";
+import { goods, idempotencyKeyId, named, order, Shop } from "../../app/fixture.test-support.ts";
+import { needsStaff, purchaseForApi } from "../../app/purchase-needs.ts";
+import { type Command, decodeCommand, encodeCommand, latestRules } from "../../app/schema.ts";
+import { byDepth } from "../../lib/depth.test-support.ts";
+import { logIndex, orderNumber, term } from "../../lib/units.ts";
+import { currentDigest, currentReference } from "../../market/money/order-payment.ts";
+import { isUnsettled } from "../../market/money/purchase.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { findAllOrders } from "../store/all-pages.test-support.ts";
+import { openMemoryStore } from "../store/memory-store.ts";
 import { drawnShop } from "./drawn-shop.test-support.ts";
+import { prepareOrderQueries } from "./order-queries.ts";
+import { allTablesSql } from "./tables/sql-schema.ts";
+import { createMemoryDatabase, entriesWriter } from "./write-entries.test-support.ts";
 
 function openOrdersReader(database: Database.Database): () => Promise<readonly number[]> {
   const { byFilter } = prepareOrderQueries(database, () => 0);
