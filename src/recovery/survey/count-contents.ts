@@ -108,6 +108,9 @@ async function countSources(
     if (source === "log") {
       progress.begin("applying the log");
       const { directory } = await buildLogState(survey, local, replayDirectory(scratch), say);
+      // If the database has applied the whole log, its feed need not be read again.
+      const ofDisk = directory === local.newest?.directory ? marked.get("disk") : undefined;
+      if (ofDisk !== undefined) return ofDisk;
       const database = openReadOnlyView(directory);
       return await readDatabaseMarks(counting, database).finally(() => database?.close());
     }
