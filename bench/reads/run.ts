@@ -6,7 +6,7 @@
  *     npm run bench:reads -- --days 32,320 --orders 50  smaller shops; a month needs 32 days
  *     npm run bench:reads -- --only 'purchases|^office' the reads whose names match
  *     npm run bench:reads -- --skip-release             do not time the release
- *     npm run bench:reads -- --short                    print only the rows for the manual
+ *     npm run bench:reads -- --short                    print only the rows for the manual, and time the release only for the daily reads
  *
  * The release of `--against` (1.0, or a built checkout's directory) fills the shops, and this checkout upgrades copies of
  * them. So both read the same data. `--json FILE` saves the results. The exit code is 1 if a read failed, and 3 if a
@@ -29,7 +29,7 @@ import { type Cost, measureRead, RunningShop } from "./measure.ts";
 import { listOfficeReads } from "./office-reads.ts";
 import { clientReads, commandReads } from "./program-reads.ts";
 import { apiRead, type Read } from "./read.ts";
-import { formatReport, type Result } from "./report.ts";
+import { dailyReads, formatReport, type Result } from "./report.ts";
 
 const { values } = parseArgs({
   options: {
@@ -116,7 +116,8 @@ try {
   );
   if (costs.size === 0) throw new Error(`No read matches --only ${values.only}.`);
   await closeShops();
-  const baseCosts = values["skip-release"] ? undefined : await measureRelease(templates);
+  const compared = templates.filter((each) => !values.short || dailyReads.includes(`GET ${each}`));
+  const baseCosts = values["skip-release"] ? undefined : await measureRelease(compared);
   const results = [...costs].map(([name, [young, old]]): Result => {
     const base = baseCosts?.get(name)?.[0];
     return { name, young: present(young, "a cost"), old: present(old, "a cost"), ...(base && { base }) };
