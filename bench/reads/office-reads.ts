@@ -7,7 +7,7 @@ import { nowMs } from "./fill.ts";
 import { apiRead, fillIn, get, type Read, type ReadContext } from "./read.ts";
 
 /** A screen is complete when it has waited for no reply for this long. */
-const quietMs = 250;
+const quietMs = 400;
 
 /** The screens that the menu does not link to. */
 const furtherPlaces = [
@@ -42,10 +42,15 @@ async function visit(
   page.on("response", (response) => {
     if (response.ok() && response.url().includes("/api/")) urls.add(response.url());
   });
+  const menuRequest = page.waitForResponse(/\/purchases\b/);
   await page.goto(`${shop.market.url}/office#${place}`);
   await page.locator("nav[aria-label=Screens]").waitFor({ state: "attached" });
-  do await sleep(quietMs);
-  while (open > 0 || performance.now() - lastMs < quietMs);
+  await menuRequest;
+  do {
+    await sleep(quietMs);
+    // A page that is still drawing may have more to ask.
+    await page.evaluate("0");
+  } while (open > 0 || performance.now() - lastMs < quietMs);
   return { page, urls: [...urls].map((url) => new URL(url)) };
 }
 
