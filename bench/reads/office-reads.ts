@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Browser, Page } from "playwright-core";
 import { token } from "../delay-shop.ts";
 import { nowMs } from "./fill.ts";
-import { apiRead, fillIn, get, type Read, type ReadContext } from "./read.ts";
+import { fillIn, get, type Read, type ReadContext, reviewPurchases } from "./read.ts";
 
 /** A screen is complete when it has waited for no reply for this long. */
 const quietMs = 400;
@@ -63,8 +63,7 @@ export async function listOfficeReads(browser: Browser, anyShop: ReadContext): P
   return [...menu, ...furtherPlaces].map((place) => ({
     name: `office #${place}`,
     async prepare(context) {
-      // Every screen's menu asks for this list, whose first read after a start reviews all old refunds.
-      await (await apiRead("/purchases").prepare(context))();
+      await reviewPurchases(context);
       const { page, urls } = await visit(
         browser,
         context,

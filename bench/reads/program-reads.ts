@@ -4,7 +4,7 @@ import { Readable } from "node:stream";
 import { BazaarClient } from "../../src/client/index.ts";
 import { token } from "../delay-shop.ts";
 import type { Samples } from "./fill.ts";
-import { fillIn, type Read } from "./read.ts";
+import { fillIn, type Read, reviewPurchases } from "./read.ts";
 
 /** The shops have no archive. */
 const doctorWarnsCode = 3;
@@ -56,10 +56,11 @@ const calls: Readonly<Record<string, (client: BazaarClient, samples: Samples) =>
 
 export const clientReads: readonly Read[] = Object.entries(calls).map(([name, call]) => ({
   name: `client.${name}`,
-  prepare:
-    ({ shop, samples }) =>
-    async () => {
-      const client = new BazaarClient({ url: shop.market.url, token });
-      return JSON.stringify(await call(client, samples).finally(() => client.close())).length;
-    },
+  async prepare(context) {
+    await reviewPurchases(context);
+    return async () => {
+      const client = new BazaarClient({ url: context.shop.market.url, token });
+      return JSON.stringify(await call(client, context.samples).finally(() => client.close())).length;
+    };
+  },
 }));

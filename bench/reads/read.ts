@@ -70,3 +70,8 @@ export function apiRead(template: string): Read {
     },
   };
 }
+
+/** The first list of purchases after a start reviews all old refunds. Only `GET /purchases` itself shall show that cost. */
+export async function reviewPurchases({ shop }: ReadContext): Promise<void> {
+  await readAnswer(new URL("/purchases", shop.market.url));
+}
