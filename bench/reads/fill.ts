@@ -167,7 +167,12 @@ export async function provideShop(entry: string, directory: string, size: ShopSi
   mkdirSync(directory, { recursive: true });
   const definition = { name: "shop", resource: "items", currency: "EUR", items: [] };
   const market = await TimedMarket.start(entry, todayMs - size.days * dayMs, { directory, definition });
-  const samples = await fill(market, size).finally(() => market.close());
+  let samples: Samples;
+  try {
+    samples = await fill(market, size);
+  } finally {
+    await market.close();
+  }
   writeFileSync(samplesFile, JSON.stringify(samples));
   return samples;
 }
