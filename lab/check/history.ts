@@ -179,6 +179,12 @@ export const priceChangedReason = "price-changed";
 
 /** The `reason` of a refusal because the order is cancelled already. */
 export const alreadyCancelledReason = "already-cancelled";
+/** The refusal reasons that concern one specific item. A history line with such a reason must name that item. */
+export const itemRefusalReasons: readonly unknown[] = [
+  insufficientStockReason,
+  quantityExceededReason,
+  priceChangedReason,
+];
 
 const writeKinds: ReadonlySet<OperationKind> = new Set<OperationKind>([
   "order",

@@ -5,12 +5,10 @@
 import {
   type InitialItem,
   type ItemShare,
-  insufficientStockReason,
+  itemRefusalReasons,
   type Operation,
   placesOrder,
   positionOf,
-  priceChangedReason,
-  quantityExceededReason,
   type Recording,
   splitIntoItemShares,
   splitListRows,
@@ -42,13 +40,6 @@ export interface ItemHistory {
    */
   readonly shown: Operation[];
 }
-
-/** The refusal reasons that reveal something about an item's stock or price. */
-const itemRefusalReasons: readonly unknown[] = [
-  insufficientStockReason,
-  quantityExceededReason,
-  priceChangedReason,
-];
 
 /**
  * Whether the effect is an order, and so adds to the item's traded volume. A look-up of an order (`query`) counts too,

@@ -81,15 +81,11 @@ export function minimizeViolation(
 }
 
 /**
- * Removes operations from `recording` for as long as the predicate `faulty` stays true, trying at most `trials`
- * candidates. `faulty` must be true of `recording` itself.
+ * Removes operations from `recording` for as long as the predicate `faulty` stays true, trying at most
+ * `maxCandidateHistories` candidates. `faulty` must be true of `recording` itself.
  */
-export function minimizeHistory(
-  recording: Recording,
-  faulty: ViolationPredicate,
-  trials: number = maxCandidateHistories,
-): Recording {
-  let left = trials;
+export function minimizeHistory(recording: Recording, faulty: ViolationPredicate): Recording {
+  let left = maxCandidateHistories;
   const judge = (candidate: Recording | undefined): boolean =>
     candidate !== undefined && left-- > 0 && faulty(candidate);
   const { initial: _, linked, ...claims } = recording.header;

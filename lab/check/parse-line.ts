@@ -1,12 +1,5 @@
 /** Parses one line of a recorded history. Returns the operation, the header, or what is wrong with the line. */
-import {
-  type HistoryHeader,
-  type HoldState,
-  insufficientStockReason,
-  type Operation,
-  priceChangedReason,
-  quantityExceededReason,
-} from "./history.ts";
+import { type HistoryHeader, type HoldState, itemRefusalReasons, type Operation } from "./history.ts";
 import { findLinkedFieldError } from "./linked-history.ts";
 
 export type ParsedLine =
@@ -146,13 +139,6 @@ const operationNames = new Map<unknown, string>([
   ["read-linked", "a read of linked items"],
 ] satisfies [Operation["op"], string][]);
 
-/** The refusal reasons that concern one specific item. A history line with such a reason must name that item. */
-const singleItemReasons: readonly unknown[] = [
-  insufficientStockReason,
-  quantityExceededReason,
-  priceChangedReason,
-];
-
 /** The first error in the fields that this kind of operation needs, or `undefined`. */
 function findOperationKindError(line: Fields, positions: boolean): string | undefined {
   const { op, status, item, lines, rows, quantity, reason } = line;
@@ -165,7 +151,7 @@ function findOperationKindError(line: Fields, positions: boolean): string | unde
     if (!isOfOrder && !isOfHold && op !== "query") return `only an order or a hold has "lines"`;
     const items = (lines as readonly Fields[]).map((one) => one.item);
     if (items.length === 0) return `"lines" must be a list of one line or more`;
-    if (item === undefined && singleItemReasons.includes(reason))
+    if (item === undefined && itemRefusalReasons.includes(reason))
       return `an order refused for ${reason} needs its "item"`;
     if (item !== undefined && !items.includes(item)) return `"item" must be one of the items of "lines"`;
   } else if (String(op).endsWith("linked")) {

@@ -23,11 +23,6 @@ const allowedRequests: ReadonlySet<ControlRequest["verb"]> = new Set([
   "heal",
 ]);
 
-async function sendControlRequest(directory: string, request: ControlRequest): Promise<string> {
-  const reply = await askSupervisorOrThrow(directory, request);
-  return reply.kind === "done" ? reply.message : "";
-}
-
 /**
  * Simulates the loss of a disk: kills the order replica named `given`, deletes its directory, and starts it again, so
  * that it recovers from the other replicas. `meanwhile` runs while the replica is down.
@@ -84,5 +79,6 @@ export async function injectFault(directory: string, given: unknown): Promise<st
     throw new Error(
       "The console cannot inject this fault: its kind is not supported, or its fields are invalid.",
     );
-  return await sendControlRequest(directory, request);
+  const reply = await askSupervisorOrThrow(directory, request);
+  return reply.kind === "done" ? reply.message : "";
 }

@@ -18,16 +18,7 @@ export interface ReceivedSpan extends Omit<EncodedSpan, "attributes"> {
   readonly attributes: Readonly<Record<string, unknown>>;
 }
 
-export interface OtlpReceiver {
-  readonly url: string;
-  readonly requests: {
-    readonly path: string;
-    readonly headers: IncomingHttpHeaders;
-    readonly body: string;
-  }[];
-  spans(): readonly ReceivedSpan[];
-  readonly close: () => void;
-}
+export type OtlpReceiver = Awaited<ReturnType<typeof startOtlpReceiver>>;
 
 function decodeSpans(body: string): readonly ReceivedSpan[] {
   const { resourceSpans = [] } = JSON.parse(body) as {
@@ -42,8 +33,8 @@ function decodeSpans(body: string): readonly ReceivedSpan[] {
 }
 
 /** A silent receiver reads requests, and never answers. */
-export async function startOtlpReceiver({ isSilent = false } = {}): Promise<OtlpReceiver> {
-  const requests: OtlpReceiver["requests"] = [];
+export async function startOtlpReceiver({ isSilent = false } = {}) {
+  const requests: { path: string; headers: IncomingHttpHeaders; body: string }[] = [];
   const server = createServer((request, response) => {
     text(request).then(
       (body) => {

@@ -6,6 +6,7 @@
 import { join, resolve } from "node:path";
 import type { CommandOf, Reply } from "../../src/app/schema.ts";
 import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-failure.ts";
+import { quoteCommand } from "../../src/lib/command-to-type.ts";
 import { referenceText } from "../../src/market/items/item-reference.ts";
 import { replayLog } from "../../src/processes/inspection/replayed-log.ts";
 import { type ReplicaFiles, replicaFilesOf } from "../../src/processes/inspection/replica-files.ts";
@@ -69,13 +70,13 @@ export async function gatherEvidence(data: string, references: readonly string[]
   }
   throw replicas.length === 0
     ? new CommandFailure(exitCodes.unreachable, "No order replica is running, so there is no log to read.", [
-        "Start them with `npm run bazaar -- start all`.",
+        `Start them with ${quoteCommand("start", "all")}.`,
       ])
     : new CommandFailure(
         exitCodes.failure,
         "This market has already dropped the beginning of its log, which the lessons need.",
         [
-          "Start a new market for the lessons: `npm start -- --data lessons`, and add `--data lessons` to every subcommand.",
+          `Start a new market for the lessons: ${quoteCommand("up", "--data lessons")}, and add \`--data lessons\` to every subcommand.`,
         ],
       );
 }

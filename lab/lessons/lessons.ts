@@ -3,6 +3,7 @@
  * others.
  */
 
+import { commandToType } from "../../src/lib/command-to-type.ts";
 import { compareStates, replicaHashesOf } from "../../src/processes/replica/state-comparison.ts";
 import { formatEntryRange } from "../../src/protocol/process-events.ts";
 import { type Lesson, marketStep, readerStep, replicaNames, requestsAfter } from "./lesson.ts";
@@ -19,6 +20,13 @@ const simultaneousKillMs = 1_000;
  */
 const retryLookBackMs = 10 * 60_000;
 
+const leaderKillStep = (killed: { readonly process: string } | undefined) =>
+  readerStep(
+    killed,
+    ({ process }) => `${process}, which led, was killed.`,
+    `Kill the leader: ${commandToType("kill")} leader`,
+  );
+
 export const lessons: readonly Lesson[] = [
   {
     title: "Everything dies",
@@ -34,7 +42,7 @@ export const lessons: readonly Lesson[] = [
         readerStep(
           killed,
           () => `After it ${replicas.join(", ")} were killed at once: nobody was left who remembered it.`,
-          "Kill everything at once: npm run bazaar -- kill all",
+          `Kill everything at once: ${commandToType("kill")} all`,
         ),
         marketStep(
           events.nextElection(killed?.at),
@@ -52,11 +60,7 @@ export const lessons: readonly Lesson[] = [
       const killed = events.nextLeaderKill(at);
       const again = requestsAfter(killed, requests).filter((each) => each.id === id);
       return [
-        readerStep(
-          killed,
-          ({ process }) => `${process}, which led, was killed.`,
-          "Kill the leader: npm run bazaar -- kill leader",
-        ),
+        leaderKillStep(killed),
         readerStep(
           again.length > 0 ? again.length : undefined,
           (times) => `It was sent ${times} more times under its key, and each time got the first answer.`,
@@ -80,7 +84,7 @@ export const lessons: readonly Lesson[] = [
         readerStep(
           killed,
           ({ process }) => `${process}, which led, was killed while ${item} was on sale.`,
-          "Kill the leader during the sale: npm run bazaar -- kill leader",
+          `Kill the leader during the sale: ${commandToType("kill")} leader`,
         ),
         readerStep(
           tooLate,
@@ -107,10 +111,10 @@ export const lessons: readonly Lesson[] = [
           slept,
           () => `${name} stood still meanwhile, with the old stock in its cache.`,
           frontends.length === 1
-            ? "It takes two front-ends: stop the market with Ctrl-C, and npm start -- --frontends 2"
-            : "Pause a front-end, then order: npm run bazaar -- pause frontend-1",
+            ? `It takes two front-ends: stop the market with Ctrl-C, and ${commandToType("up")} --frontends 2`
+            : `Pause a front-end, then order: ${commandToType("pause")} frontend-1`,
         ),
-        readerStep(resumed, () => `${name} went on.`, `Let it go on: npm run bazaar -- resume ${name}`),
+        readerStep(resumed, () => `${name} went on.`, `Let it go on: ${commandToType("resume")} ${name}`),
         marketStep(
           events.firstAfter(resumed?.at, "lease-granted", ({ event }) => event.holder === name),
           () => `${name} dropped its cache, and has a new lease: it shows nothing older than this order.`,
@@ -130,11 +134,7 @@ export const lessons: readonly Lesson[] = [
         .filter(({ event }) => event.term === election?.event.term)
         .map(({ process }) => process);
       return [
-        readerStep(
-          killed,
-          ({ process }) => `${process}, which led, was killed.`,
-          "Kill the leader: npm run bazaar -- kill leader",
-        ),
+        leaderKillStep(killed),
         marketStep(
           election,
           ({ at: won, process, event }) =>
@@ -174,9 +174,9 @@ export const lessons: readonly Lesson[] = [
           alone,
           ({ process, event }) =>
             `${election?.process} carried it out, elected in term ${election?.event.term}, while ${process}, the leader of term ${event.term}, was cut off.`,
-          "Cut the leader off from the others, then order: npm run bazaar -- cut leader followers",
+          `Cut the leader off from the others, then order: ${commandToType("cut")} leader followers`,
         ),
-        readerStep(healed, () => "The network was healed.", "Heal the network: npm run bazaar -- heal"),
+        readerStep(healed, () => "The network was healed.", `Heal the network: ${commandToType("heal")}`),
         marketStep(
           follows,
           ({ process, event }) => {
@@ -202,7 +202,7 @@ export const lessons: readonly Lesson[] = [
         readerStep(
           unknown,
           ({ process }) => `Its client got a 504 from ${process}: the outcome is unknown.`,
-          "Let the answer be lost: npm run bazaar -- cut all frontends --one-way, then order, and wait ten seconds",
+          `Let the answer be lost: ${commandToType("cut")} all frontends --one-way, then order, and wait ten seconds`,
         ),
         readerStep(
           again,
@@ -213,7 +213,7 @@ export const lessons: readonly Lesson[] = [
         readerStep(
           events.firstAfter(unknown?.at, "orders-failed", ({ event }) => event.unavailable > 0),
           () => "Another order got a 503: certainly not carried out.",
-          "Leave the leader without a majority, then order: npm run bazaar -- kill followers --stay-down",
+          `Leave the leader without a majority, then order: ${commandToType("kill")} followers --stay-down`,
         ),
       ];
     },
@@ -232,7 +232,7 @@ export const lessons: readonly Lesson[] = [
         readerStep(
           lost,
           () => `After it ${name} began with an empty disk.`,
-          "Take a replica's disk away: npm run bazaar -- kill order-1 --stay-down, delete data/order-1, then start it",
+          `Take a replica's disk away: ${commandToType("kill")} order-1 --stay-down, delete data/order-1, then start it`,
         ),
         marketStep(
           recovered,

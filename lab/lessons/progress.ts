@@ -1,4 +1,5 @@
 /** Computes how far a reader has come with a lesson. */
+import { commandToType } from "../../src/lib/command-to-type.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import {
   type Lesson,
@@ -61,7 +62,7 @@ export function repairSteps({ processes, links, leader }: ClusterStatus): readon
     readerStep(
       subcommand === "" ? subcommand : undefined,
       () => "Everything works again.",
-      `Repair what you broke: npm run bazaar -- ${subcommand}`,
+      `Repair what you broke: ${commandToType(subcommand)}`,
     ),
     marketStep(leader ?? undefined, (name) => `${name} leads.`, "Nobody leads yet."),
   ];

@@ -197,7 +197,6 @@ export function createBuyer(stage: BuyerContext, role: BuyerRole) {
     pollQueue,
     sendQueueRequest,
     tickets,
-    buyerRecord,
     role,
 
     async visit(tricks?: GreedyTricks): Promise<void> {

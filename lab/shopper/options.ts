@@ -19,8 +19,8 @@ export interface OrderOutcome {
 export interface ShopOptions {
   readonly url: string;
   /** The API to speak if the server is another system; `undefined` for Bazaar's own API. */
-  readonly dialect: DialectChoice | undefined;
-  readonly token: string | undefined;
+  readonly dialect?: DialectChoice | undefined;
+  readonly token?: string | undefined;
   /** Number of concurrent clients; each sends one request at a time. */
   readonly clients: number;
   /** Probability that a client orders an item that it found in stock. */
@@ -29,12 +29,12 @@ export interface ShopOptions {
    * How many iterations (see `mode`) each client runs. If `undefined`, it runs until `seconds` have passed or `stop` is
    * called.
    */
-  readonly iterations: number | undefined;
-  readonly seconds: number | undefined;
+  readonly iterations?: number | undefined;
+  readonly seconds?: number | undefined;
   /**
    * Iterations per second over all clients, evenly spaced. If `undefined`, the clients run as fast as they get answers.
    */
-  readonly rate: number | undefined;
+  readonly rate?: number | undefined;
   /**
    * Seeds the random choices of items, quantities, sides and queries. Idempotency keys do not depend on it, and are new
    * in every run.
@@ -55,17 +55,17 @@ export interface ShopOptions {
    */
   readonly mode: ShopMode;
   /** In query mode, the order number to query. The clients then place no orders. */
-  readonly order: number | undefined;
+  readonly order?: number | undefined;
   /** Receives a line without control characters for each request of a client, and for each order's comparison. */
-  readonly trace: ((line: string) => void) | undefined;
+  readonly trace?: ((line: string) => void) | undefined;
   /** Is called once for each order that a client has tried to place. */
   readonly onOrder?: (outcome: OrderOutcome) => void;
   /** Restocks as Pygmy's client does: at the catalog with this `url`, or else at the front-end. */
-  readonly periodicRestock: { readonly seconds: number; readonly url: string | undefined } | undefined;
+  readonly periodicRestock?: { readonly seconds: number; readonly url: string | undefined } | undefined;
   /** Whether a client queries all its orders at the end, or only a sample during the run. */
   readonly verify: "all" | "sample";
   /** File for the history, in the format of `bazaar verify`. */
-  readonly record: string | undefined;
+  readonly record?: string | undefined;
   /**
    * Declares in the recorded history that no other client changes these items, so that `bazaar verify` can check values
    * exactly.
@@ -75,36 +75,25 @@ export interface ShopOptions {
    * The market's automatic restock rule, to be written into the recorded history. If `undefined`, the dialect's rule is
    * used, if it has one.
    */
-  readonly restock: RestockRule | undefined;
+  readonly restock?: RestockRule | undefined;
   /** Time limit of a request, including all its retries. */
   readonly deadlineMs: number;
   /** When to give up on a silent server. If `undefined`, the run waits out every outage, as fault injection needs. */
-  readonly patience: Patience | undefined;
+  readonly patience?: Patience | undefined;
 }
 
 export const defaultShopOptions: ShopOptions = {
   url: "http://127.0.0.1:8000",
-  dialect: undefined,
-  token: undefined,
   clients: 5,
   p: 0.8,
-  iterations: undefined,
-  seconds: undefined,
-  rate: undefined,
   seed: 1,
   sides: "mix",
   quantity: { low: 1, high: 10 },
   items: "uniform",
   mode: "session",
-  order: undefined,
-  trace: undefined,
-  periodicRestock: undefined,
   verify: "all",
-  record: undefined,
   alone: false,
-  restock: undefined,
   deadlineMs: 30_000,
-  patience: undefined,
 };
 
 /** The number of iterations per client if neither `iterations` nor `seconds` is given. */

@@ -3,6 +3,7 @@
  * expected kind of violation is found. For each kind, it reports a minimized history that proves it, and the command
  * that replays it. With `--fault-model`, it runs all seeds, and counts the histories that show each kind.
  */
+import { commandToType } from "../../src/lib/command-to-type.ts";
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import type { Recording } from "../check/history.ts";
 import { expectations } from "./course/expectations.ts";
@@ -38,7 +39,7 @@ const historyLimitMs = 120_000;
 
 function replayCommand(seed: number, { protocol, seconds, faults, model }: ViolationSearchOptions): string {
   const modelFlag = model === undefined ? "" : ` --fault-model ${model}`;
-  return `npm run bazaar -- sim --protocol ${protocol} --seed ${seed} --seconds ${seconds}${faults ? modelFlag : " --no-faults"}`;
+  return `${commandToType("sim")} --protocol ${protocol} --seed ${seed} --seconds ${seconds}${faults ? modelFlag : " --no-faults"}`;
 }
 
 function taskForSeed(
@@ -153,7 +154,6 @@ export function formatSearch(result: ViolationSearch, options: ViolationSearchOp
     const after = `seed ${proof.seed}, ${ordinal(proof.histories)} history`;
     return `${formatViolation(proof, expectations[options.protocol].orderNumbers)}\n    ${after}: ${proof.replay}\n`;
   });
-  /** `rejected` counts the histories for which no sequential execution explains the answers. */
   const sums = `${histories} histories, ${operations} operations, ${rejected} histories rejected, ${realSeconds.toFixed(1)} s`;
   return [
     ...told,

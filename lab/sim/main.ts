@@ -2,9 +2,11 @@
  * Implements `bazaar sim`, which simulates the whole system once for each seed. It reports each run that violated a
  * guarantee, with the command that replays it, and counts which faults and states were covered.
  */
+
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { commandToType } from "../../src/lib/command-to-type.ts";
 import { replayTask, runTasks, type SeedRange } from "./runner.ts";
 import { Coverage } from "./world/coverage.ts";
 import type { Task, TaskResult } from "./world/task.ts";
@@ -45,7 +47,7 @@ const determinismCheckEvery = 50;
 
 function replayCommand(seed: number, { seconds, faults, hasEngine }: SimulateOptions): string {
   const log = hasEngine === true ? " --log engine" : "";
-  return `npm run bazaar -- sim --seed ${seed} --seconds ${seconds}${faults ? "" : " --no-faults"}${log}`;
+  return `${commandToType("sim")} --seed ${seed} --seconds ${seconds}${faults ? "" : " --no-faults"}${log}`;
 }
 
 function taskForSeed(seed: number, { seconds, faults, hasEngine }: SimulateOptions, traced = false): Task {

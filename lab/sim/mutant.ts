@@ -40,10 +40,9 @@ export interface Mutant extends SourceEdit {
 /** Deliberate bugs, keyed by name. */
 export type MutantTable = Readonly<Record<string, Omit<Mutant, "name">>>;
 
-export const requiringScarceGoods = (table: MutantTable): MutantTable =>
-  Object.fromEntries(
-    Object.entries(table).map(([name, mutant]) => [name, { ...mutant, needsScarceGoods: true }]),
-  );
+/** Sets one of the `needs…` flags in every mutant of a table. */
+export const requiring = (need: Extract<keyof Mutant, `needs${string}`>, table: MutantTable): MutantTable =>
+  Object.fromEntries(Object.entries(table).map(([name, mutant]) => [name, { ...mutant, [need]: true }]));
 
 /** Edits that disable assertions in the production code. */
 export const assertionDisablingEdits = {

@@ -2,130 +2,113 @@
  * Deliberate bugs in the code that keeps the log on an external engine, such as etcd. Only simulated runs with such an
  * engine can find them.
  */
-import type { MutantTable } from "./mutant.ts";
+import { type MutantTable, requiring } from "./mutant.ts";
 
 /** The traps of a failover (record-roster.ts, and docs/internals/failover.md). */
-const failoverMutants: MutantTable = {
+const failoverMutants = requiring("needsFailovers", {
   "hint-ends-leases": {
     rule: "a closed connection ends no lease of the leader",
     file: "replication/external/engine-log.ts",
     from: "new RecordRoster(ownTerm, before, newestSeenAt)",
     to: "new RecordRoster(ownTerm, before, this.#hints.suspects(before.leader) ? -1e9 : newestSeenAt)",
-    needsFailovers: true,
   },
   "closed-link-ends-lease": {
     rule: "a holder whose connection has closed still has its lease",
     file: "processes/replica/lease-table.ts",
     from: "this.#sessions.delete(link);",
     to: "this.#sessions.delete(link); this.#owner.leases.end(held.number);",
-    needsFailovers: true,
   },
   "lease-before-its-record": {
     rule: "a lease rests only on a record that names its holder",
     file: "replication/external/engine-leader.ts",
     from: "      this.#scheduleWrite();\n      return undefined;",
     to: "      this.#scheduleWrite();",
-    needsFailovers: true,
   },
   "lease-from-an-unconfirmed-record": {
     rule: "a record that is still being written covers no new holder",
     file: "replication/external/record-roster.ts",
     from: "this.#rounds.round++;",
     to: "this.#rounds.confirmedRound = ++this.#rounds.round;",
-    needsFailovers: true,
   },
   "roster-copied-from-the-last-record": {
     rule: "a write that counts as a round carries that round's roster",
     file: "replication/external/engine-leader.ts",
     from: "{ ...changes, roster: this.#roster.startRound() }",
     to: "(this.#roster.startRound(), changes)",
-    needsFailovers: true,
   },
   "lease-from-a-late-answer": {
     rule: "a lease lasts from when the write that confirms it was sent",
     file: "replication/external/engine-leader.ts",
     from: "this.#lastConfirmedWriteSentAt = sentAt;\n      this.#durableIndex",
     to: "this.#lastConfirmedWriteSentAt = performance.now();\n      this.#durableIndex",
-    needsFailovers: true,
   },
   "take-over-names-nobody": {
     rule: "a leader's first record names the former holders",
     file: "replication/external/engine-log.ts",
     from: "roster: roster.startRound(),",
     to: "roster: (roster.startRound(), []),",
-    needsFailovers: true,
   },
   "former-holders-named-once": {
     rule: "a leader's later records name the former holders too",
     file: "replication/external/record-roster.ts",
     from: "return this.withFormerHolders(this.#rounds.roster);",
     to: "return this.#rounds.round === 1 ? this.withFormerHolders([]) : this.#rounds.roster;",
-    needsFailovers: true,
   },
   "missing-roster-names-nobody": {
     rule: "a record without a roster stands for unknown holders",
     file: "replication/external/record-roster.ts",
     from: "replaced.roster ?? unknownRoster",
     to: "replaced.roster ?? []",
-    needsFailovers: true,
   },
   "wait-from-an-earlier-record": {
     rule: "the wait for leases counts from the receipt of the record that was replaced",
     file: "replication/external/engine-log.ts",
     from: "if (!(await this.#writer.refresh()) || !this.#wantsToLead) return;\n    const { newest: before, newestSeenAt } = this.#writer;",
     to: "const { newestSeenAt } = this.#writer;\n    if (!(await this.#writer.refresh()) || !this.#wantsToLead) return;\n    const before = this.#writer.newest;",
-    needsFailovers: true,
   },
   "surrender-of-another-term": {
     rule: "a surrender counts only in the term for which it was given",
     file: "replication/external/record-roster.ts",
     from: "recordSurrender(this.#keeper, frontend, term);",
     to: "recordSurrender(this.#keeper, frontend, this.#keeper.term);",
-    needsFailovers: true,
   },
   "surrender-of-another-holder": {
     rule: "a surrender counts only for the front-end that gave it",
     file: "replication/external/record-roster.ts",
     from: "recordSurrender(this.#keeper, frontend, term);",
     to: "for (const holder of this.#rounds.formerHolders.keys()) recordSurrender(this.#keeper, holder, term);",
-    needsFailovers: true,
   },
   "surrender-lapses-at-once": {
     rule: "a surrender binds its front-end while a deposed leader can grant leases",
     file: "processes/frontend/cache/lease.ts",
     from: "const surrenderMs = 5_000;",
     to: "const surrenderMs = 0;",
-    needsFailovers: true,
   },
   "vacant-record-without-live-holders": {
     rule: "a resigning leader names the holders that have ignored the recall",
     file: "replication/external/engine-leader.ts",
     from: "withFormerHolders(this.#leases.holders(performance.now()))",
     to: "withFormerHolders([])",
-    needsFailovers: true,
   },
   "vacant-record-without-former-holders": {
     rule: "a resigning leader names the holders of former leaders",
     file: "replication/external/engine-leader.ts",
     from: "this.#roster.withFormerHolders(this.#leases.holders(performance.now()))",
     to: "this.#leases.holders(performance.now())",
-    needsFailovers: true,
   },
   "leases-ended-by-resigning": {
     rule: "a record says that the leases have ended only if its roster is empty",
     file: "replication/external/engine-leader.ts",
     from: "leasesEnded: roster.length === 0",
     to: "leasesEnded: true",
-    needsFailovers: true,
   },
   "leases-ended-inherited": {
     rule: "only a vacant record says that the leases have ended",
     file: "replication/external/engine-log.ts",
     from: "leasesEnded: false,",
     to: "",
-    needsFailovers: true,
   },
-};
+});
 
 export const engineMutants: MutantTable = {
   "fence-not-checked": {

@@ -1,5 +1,5 @@
 /** Deliberate bugs in leases, the front-ends' cache and the change feed. The simulator must detect each of them. */
-import type { MutantTable } from "./mutant.ts";
+import { type MutantTable, requiring } from "./mutant.ts";
 
 export const readMutants: MutantTable = {
   "commit-not-gated": {
@@ -14,48 +14,44 @@ export const readMutants: MutantTable = {
     from: "formerHolders: new Map(raft.leasesDrained ? [] : raft.possibleHolders),",
     to: "formerHolders: new Map(),",
   },
-  "silent-holder-not-awaited": {
-    rule: "a new leader waits for every holder, not only for the first that surrenders",
-    file: "replication/raft/lease-roster.ts",
-    from: "raft.leaderState?.formerHolders.delete(frontend);",
-    to: "for (const holder of raft.leaderState?.formerHolders.keys() ?? []) if (holder !== unknownFrontend) raft.leaderState.formerHolders.delete(holder);",
-    needsFailovers: true,
-  },
-  "lease-accepted-after-surrender": {
-    rule: "a holder that has surrendered refuses the leases of older terms for good",
-    file: "processes/frontend/cache/lease.ts",
-    from: "if (grant.term < this.#minTerm) return lapsed;",
-    to: "",
-    needsFailovers: true,
-  },
-  "restarted-voter-reports-nobody": {
-    rule: "a replica that has restarted reports unknown holders for the length of a lease",
-    file: "replication/raft/raft.ts",
-    from: "new Map([[unknownFrontend, now + longestLeaseMs(config.leaseMs)]])",
-    to: "new Map()",
-    needsFailovers: true,
-  },
-  "rosters-of-votes-ignored": {
-    rule: "a new leader waits for the holders that any of its voters reports",
-    file: "replication/raft/election.ts",
-    from: "if (!message.pre) rememberRoster(raft, message.roster);",
-    to: "",
-    needsFailovers: true,
-  },
-  "lease-before-its-roster": {
-    rule: "a lease rests only on a confirmed round that named its holder",
-    file: "replication/raft/lease-roster.ts",
-    from: "return !raft.sendsRosters || leaderState.confirmedRound >= sinceRound;",
-    to: "return true;",
-    needsFailovers: true,
-  },
-  "old-frame-names-nobody": {
-    rule: "an append or a vote without a roster stands for unknown holders",
-    file: "replication/embedded/message-codec.ts",
-    from: "constant(unknownRoster)",
-    to: "constant([])",
-    needsFailovers: true,
-  },
+  ...requiring("needsFailovers", {
+    "silent-holder-not-awaited": {
+      rule: "a new leader waits for every holder, not only for the first that surrenders",
+      file: "replication/raft/lease-roster.ts",
+      from: "raft.leaderState?.formerHolders.delete(frontend);",
+      to: "for (const holder of raft.leaderState?.formerHolders.keys() ?? []) if (holder !== unknownFrontend) raft.leaderState.formerHolders.delete(holder);",
+    },
+    "lease-accepted-after-surrender": {
+      rule: "a holder that has surrendered refuses the leases of older terms for good",
+      file: "processes/frontend/cache/lease.ts",
+      from: "if (grant.term < this.#minTerm) return lapsed;",
+      to: "",
+    },
+    "restarted-voter-reports-nobody": {
+      rule: "a replica that has restarted reports unknown holders for the length of a lease",
+      file: "replication/raft/raft.ts",
+      from: "new Map([[unknownFrontend, now + longestLeaseMs(config.leaseMs)]])",
+      to: "new Map()",
+    },
+    "rosters-of-votes-ignored": {
+      rule: "a new leader waits for the holders that any of its voters reports",
+      file: "replication/raft/election.ts",
+      from: "if (!message.pre) rememberRoster(raft, message.roster);",
+      to: "",
+    },
+    "lease-before-its-roster": {
+      rule: "a lease rests only on a confirmed round that named its holder",
+      file: "replication/raft/lease-roster.ts",
+      from: "return !raft.sendsRosters || leaderState.confirmedRound >= sinceRound;",
+      to: "return true;",
+    },
+    "old-frame-names-nobody": {
+      rule: "an append or a vote without a roster stands for unknown holders",
+      file: "replication/embedded/message-codec.ts",
+      from: "constant(unknownRoster)",
+      to: "constant([])",
+    },
+  }),
   "served-under-old-rules": {
     rule: "a market with old rules serves nothing until it has adopted newer ones",
     file: "processes/replica/rules-upgrade.ts",
@@ -128,62 +124,56 @@ export const readMutants: MutantTable = {
     from: "this.#emptySlot(dependent, dropped);",
     to: 'if (typeof dependent.key === "number") this.#emptySlot(dependent, dropped);',
   },
-  "claimed-reply-sent": {
-    rule: "a prepared reply is not sent while its item is claimed",
-    file: "processes/frontend/reads/cached-replies.ts",
-    from: " && !leased.isClaimed(slot)",
-    to: "",
-    needsOvertakenOrders: true,
-  },
-  "claimed-item-read-from-the-cache": {
-    rule: "a read of a claimed item waits for the end of the claim",
-    file: "processes/frontend/cache/leased-reads.ts",
-    from: "if (slot !== undefined && !this.isClaimed(slot)) {",
-    to: "if (slot !== undefined) {",
-    needsOvertakenOrders: true,
-  },
-  "claimed-item-refilled": {
-    rule: "a value that arrives while its item is claimed answers no read that began after the claim",
-    file: "processes/frontend/cache/leased-reads.ts",
-    from: "if (read.claim === 0 || this.#isUnaffectedByClaims(content))",
-    to: "if (read.claim >= 0)",
-    needsOvertakenOrders: true,
-  },
-  "claimed-page-read-from-the-cache": {
-    rule: "a page is claimed with any item on it",
-    file: "processes/frontend/cache/claims.ts",
-    from: "return items.some(",
-    to: "return items.slice(0, 1).some(",
-    needsOvertakenOrders: true,
-  },
-  "uncached-read-ignores-claims": {
-    rule: "a read of a list or an order waits for the claims that were open when it began",
-    file: "processes/frontend/cache/leased-reads.ts",
-    from: "this.#resumeAfterClaim(nowMs, this.#claims.newest, { resume, leaseLost });",
-    to: "resume();",
-    needsOvertakenOrders: true,
-  },
-  "covered-beyond-the-claim": {
-    rule: "an entry is covered only if all items of its write set are claimed",
-    file: "processes/replica/lease-table.ts",
-    from: "toClaim?.every(",
-    to: "toClaim?.some(",
-    needsOvertakenOrders: true,
-  },
-  "covered-before-earlier-entries": {
-    rule: "a covered entry is acknowledged only after all earlier ones",
-    file: "processes/replica/lease-table.ts",
-    from: "if (session.unacknowledged === undefined) acknowledging",
-    to: "acknowledging",
-    needsOvertakenOrders: true,
-  },
-  "claim-ended-before-its-entry": {
-    rule: "the end of a claim follows the invalidations that it covered",
-    file: "processes/replica/lease-table.ts",
-    from: "held.claims.through = number;",
-    to: "link.send(serviceFrames.claimsEnd, { session, through: number });",
-    needsOvertakenOrders: true,
-  },
+  ...requiring("needsOvertakenOrders", {
+    "claimed-reply-sent": {
+      rule: "a prepared reply is not sent while its item is claimed",
+      file: "processes/frontend/reads/cached-replies.ts",
+      from: " && !leased.isClaimed(slot)",
+      to: "",
+    },
+    "claimed-item-read-from-the-cache": {
+      rule: "a read of a claimed item waits for the end of the claim",
+      file: "processes/frontend/cache/leased-reads.ts",
+      from: "if (slot !== undefined && !this.isClaimed(slot)) {",
+      to: "if (slot !== undefined) {",
+    },
+    "claimed-item-refilled": {
+      rule: "a value that arrives while its item is claimed answers no read that began after the claim",
+      file: "processes/frontend/cache/leased-reads.ts",
+      from: "if (read.claim === 0 || this.#isUnaffectedByClaims(content))",
+      to: "if (read.claim >= 0)",
+    },
+    "claimed-page-read-from-the-cache": {
+      rule: "a page is claimed with any item on it",
+      file: "processes/frontend/cache/claims.ts",
+      from: "return items.some(",
+      to: "return items.slice(0, 1).some(",
+    },
+    "uncached-read-ignores-claims": {
+      rule: "a read of a list or an order waits for the claims that were open when it began",
+      file: "processes/frontend/cache/leased-reads.ts",
+      from: "this.#resumeAfterClaim(nowMs, this.#claims.newest, { resume, leaseLost });",
+      to: "resume();",
+    },
+    "covered-beyond-the-claim": {
+      rule: "an entry is covered only if all items of its write set are claimed",
+      file: "processes/replica/lease-table.ts",
+      from: "toClaim?.every(",
+      to: "toClaim?.some(",
+    },
+    "covered-before-earlier-entries": {
+      rule: "a covered entry is acknowledged only after all earlier ones",
+      file: "processes/replica/lease-table.ts",
+      from: "if (session.unacknowledged === undefined) acknowledging",
+      to: "acknowledging",
+    },
+    "claim-ended-before-its-entry": {
+      rule: "the end of a claim follows the invalidations that it covered",
+      file: "processes/replica/lease-table.ts",
+      from: "held.claims.through = number;",
+      to: "link.send(serviceFrames.claimsEnd, { session, through: number });",
+    },
+  }),
   "barrier-of-a-read-ignored": {
     rule: "without a lease a read shows at least the state of the leader's barrier",
     file: "processes/frontend/reads/item-reads.ts",

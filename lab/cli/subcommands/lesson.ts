@@ -7,7 +7,6 @@ import { gatherEvidence } from "../../lessons/evidence.ts";
 import type { LessonEvidence, LessonStep } from "../../lessons/lesson.ts";
 import { lessons } from "../../lessons/lessons.ts";
 import { evaluateLessonSteps, isStepMissing, repairSteps } from "../../lessons/progress.ts";
-import { withInstalledCommands } from "../installed-commands.ts";
 
 /**
  * How long `lesson N` waits for the market to recover. An election takes under a second, but recovering a replica's log
@@ -62,7 +61,7 @@ export async function run(flags: FlagsOf<"lesson">, [number]: readonly string[])
     },
   );
   for (const { seen, missing } of steps) {
-    process.stdout.write(seen === undefined ? `→ ${withInstalledCommands(missing)}\n` : `✓ ${seen}\n`);
+    process.stdout.write(seen === undefined ? `→ ${missing}\n` : `✓ ${seen}\n`);
   }
   const isDone = !steps.some(isStepMissing);
   process.stdout.write(isDone ? `You have seen lesson ${number}.\n` : `Lesson ${number} is not done yet.\n`);

@@ -14,7 +14,6 @@ import {
 } from "../../sim/course-search.ts";
 import { formatReport, replaySeed, type SimulateOptions, simulate } from "../../sim/main.ts";
 import { defaultProtocol } from "../../sim/world/task.ts";
-import { withInstalledCommands } from "../installed-commands.ts";
 
 /** A random first seed, above the small seeds that tests use. */
 const randomFirstSeed = (): number => randomInt(1e6, 2 ** 40);
@@ -41,12 +40,10 @@ export async function run(flags: FlagsOf<"sim">): Promise<ExitCode> {
   if (seed !== undefined) return (await replaySeed(options, seed)) ? exitCodes.ok : exitCodes.verification;
   if (!json) process.stderr.write(`seeds from ${from}\n`);
   const report = await simulate(options, ({ message, replay: command, history }) => {
-    process.stderr.write(
-      `${message}\n  ${withInstalledCommands(command)}\n  recorded history: ${history}\n\n`,
-    );
+    process.stderr.write(`${message}\n  ${command}\n  recorded history: ${history}\n\n`);
   });
   const text = json ? JSON.stringify(report, undefined, 2) : formatReport(report);
-  process.stdout.write(`${withInstalledCommands(text)}\n`);
+  process.stdout.write(`${text}\n`);
   return report.failures.length + report.missing.length > 0 ? exitCodes.verification : exitCodes.ok;
 }
 
@@ -69,6 +66,6 @@ async function simulateCourseProtocol(flags: FlagsOf<"sim">): Promise<ExitCode> 
   if (seed !== undefined) return (await replayCourse(options)) ? exitCodes.ok : exitCodes.verification;
   const result = await searchViolations(options);
   const text = json ? JSON.stringify(result, undefined, 2) : formatSearch(result, options);
-  process.stdout.write(`${withInstalledCommands(text)}\n`);
+  process.stdout.write(`${text}\n`);
   return isExpectedSearchResult(result, options) ? exitCodes.ok : exitCodes.verification;
 }

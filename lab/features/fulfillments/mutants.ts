@@ -2,7 +2,7 @@
  * Deliberate bugs in the handling of stock, payments, parcels and customers. The simulator must detect each of them, by
  * comparing the market with its model of a mail-order shop.
  */
-import type { MutantTable } from "../../sim/mutant.ts";
+import { type MutantTable, requiring } from "../../sim/mutant.ts";
 
 const stockMutants: MutantTable = {
   "count-frees-sold-units": {
@@ -232,8 +232,9 @@ const recordMutants: MutantTable = {
   },
 };
 
-export const mutants: MutantTable = Object.fromEntries(
-  Object.entries({ ...stockMutants, ...paymentMutants, ...correctionMutants, ...recordMutants }).map(
-    ([name, mutant]) => [name, { ...mutant, needsShipping: true }],
-  ),
-);
+export const mutants: MutantTable = requiring("needsShipping", {
+  ...stockMutants,
+  ...paymentMutants,
+  ...correctionMutants,
+  ...recordMutants,
+});

@@ -6,10 +6,8 @@
 import { isDeepStrictEqual } from "node:util";
 import type { JournalChange } from "../../../src/app/schema.ts";
 import { holdFromJournalChange } from "../../../src/features/holds/replies.ts";
-import type { HoldRow } from "../../../src/features/holds/tables.ts";
-import { holdsTable } from "../../../src/features/holds/tables.ts";
-import type { OrderRow } from "../../../src/market/tables/rows.ts";
-import { itemsTable } from "../../../src/market/tables/rows.ts";
+import { type HoldRow, holdsTable } from "../../../src/features/holds/tables.ts";
+import { itemsTable, type OrderRow } from "../../../src/market/tables/rows.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
 import { countersByLocation, StockTally, stockTakenByLine } from "../../sim/market/stock-rows.ts";
 

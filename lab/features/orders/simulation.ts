@@ -5,7 +5,7 @@
 
 import { parseOrder } from "../../../src/client/parse.ts";
 import { assert } from "../../../src/lib/assert.ts";
-import type { Operation, OrderedLine } from "../../check/history.ts";
+import type { Operation } from "../../check/history.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import { drawOrderRequest } from "../../sim/market/order-requests.ts";
 import { readOrder } from "../../sim/market/reads.ts";
@@ -97,14 +97,9 @@ function cancelOrderWrite(placed: PlacedOrder): Write {
       const { number, status } = cancelled;
       assert(number === placed.number && status === "cancelled", () => `order ${number} is ${status}`);
       const lines = verifiedLines(cancelled);
-      return placed.lines === undefined ? singleLinePrice(lines) : { lines };
+      return placed.lines === undefined ? { value: linePrice(lines[0]) } : { lines };
     },
   };
-}
-
-/** The price of an order with one line. */
-function singleLinePrice([only]: readonly OrderedLine[]): Pick<Operation, "value"> {
-  return { value: linePrice(only) };
 }
 
 function situationReachedBy({ op, status, reason, lines = [] }: Operation): Situation | undefined {

@@ -1,7 +1,7 @@
 /** Deliberate bugs in waiting lists and their offers. The simulator must detect each of them. */
-import { assertionDisablingEdits, type MutantTable, requiringScarceGoods } from "../../sim/mutant.ts";
+import { assertionDisablingEdits, type MutantTable, requiring } from "../../sim/mutant.ts";
 
-export const mutants: MutantTable = requiringScarceGoods({
+export const mutants: MutantTable = requiring("needsScarceGoods", {
   "offers-wait-for-the-tick": {
     rule: "an offer is made by the command that frees its units",
     file: "features/waiting-lists/policies.ts",

@@ -94,9 +94,7 @@ export function createCheckout(
   }: HoldOrOrder): Promise<HoldOrOrder | undefined> {
     if (schedule.chance(chances.release)) {
       await store.waitRandomTime(800);
-      await store.withCacheProbes(() =>
-        store.sendUntilAnswered("other", {}, jsonRequest("DELETE", `/holds/${hold}`, {})),
-      );
+      await store.withCacheProbes(() => store.change("DELETE", `/holds/${hold}`));
     }
     if (!schedule.chance(chances.payment)) return undefined;
     const right = { hold, version, totalMinor };

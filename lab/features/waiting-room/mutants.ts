@@ -1,7 +1,7 @@
 /** Deliberate bugs in a sale's waiting room. The simulator must detect each of them. */
-import { type MutantTable, requiringScarceGoods } from "../../sim/mutant.ts";
+import { type MutantTable, requiring } from "../../sim/mutant.ts";
 
-export const mutants: MutantTable = requiringScarceGoods({
+export const mutants: MutantTable = requiring("needsScarceGoods", {
   "sale-ignores-uses": {
     rule: "an item that uses a sale's item needs an admission too",
     file: "features/waiting-room/gate.ts",

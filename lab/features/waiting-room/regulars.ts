@@ -36,16 +36,12 @@ export function createRegularCustomers(store: Storefront, finishHold: FinishHold
   async function writeOff({ id, number, lines }: HoldOrOrder): Promise<void> {
     const body = { restock: false };
     const { error } = await (number === undefined
-      ? store.sendUntilAnswered("other", {}, jsonRequest("DELETE", `/holds/${id}`, body))
+      ? store.change("DELETE", `/holds/${id}`, body)
       : store.sendUntilAnswered("cancel", { number }, jsonRequest("POST", `/orders/${number}/cancel`, body)));
     if (error !== undefined) return;
     await store.waitRandomTime(1_000);
     for (const [name, delta] of unitsNeededPerItem(lines))
-      await store.sendUntilAnswered(
-        "other",
-        {},
-        jsonRequest("PATCH", store.clients.itemPath(name), { delta }),
-      );
+      await store.change("PATCH", store.clients.itemPath(name), { delta });
   }
 
   /**
@@ -67,7 +63,7 @@ export function createRegularCustomers(store: Storefront, finishHold: FinishHold
       const { data } = await store.sendUntilAnswered("entry", {}, { method: "GET", url });
       if (data?.status !== "waiting") return data?.hold;
     }
-    if (schedule.chance(0.3)) await store.sendUntilAnswered("other", {}, jsonRequest("DELETE", url, {}));
+    if (schedule.chance(0.3)) await store.change("DELETE", url);
     return undefined;
   }
 

@@ -36,8 +36,7 @@ export function createSeller(services: SaleServices) {
   }
 
   async function pauseOffers(): Promise<void> {
-    const set = (paused: boolean) =>
-      store.sendUntilAnswered("other", {}, jsonRequest("PATCH", "/waiting-list/offers", { paused }));
+    const set = (paused: boolean) => store.change("PATCH", "/waiting-list/offers", { paused });
     await set(true);
     await store.waitRandomTime(2_000);
     await set(false);

@@ -1,7 +1,7 @@
 /** Deliberate bugs in the delivery to webhooks. */
-import type { MutantTable } from "../../sim/mutant.ts";
+import { type MutantTable, requiring } from "../../sim/mutant.ts";
 
-const deliveryMutants: MutantTable = {
+export const mutants: MutantTable = requiring("needsWebhooks", {
   "webhook-forgets-pending-changes": {
     rule: "a change that others have passed survives a failover",
     file: "api/services/webhooks/delivery-window.ts",
@@ -86,8 +86,4 @@ const deliveryMutants: MutantTable = {
     from: "await Promise.all(this.#window.changes.flatMap(({ attempt }) => attempt ?? []));",
     to: "",
   },
-};
-
-export const mutants: MutantTable = Object.fromEntries(
-  Object.entries(deliveryMutants).map(([name, mutant]) => [name, { ...mutant, needsWebhooks: true }]),
-);
+});

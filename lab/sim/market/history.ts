@@ -366,8 +366,7 @@ export function createMarketRun(
     clients,
 
     async live(): Promise<void> {
-      if (upgrade !== undefined && hasOldMarket(seed))
-        await openOldMarket(cluster, (what, condition) => waitUntil(what, condition));
+      if (upgrade !== undefined && hasOldMarket(seed)) await openOldMarket(cluster, waitUntil);
       else await cluster.begin();
       shoppers.start(Math.max(...participants.map(({ slowsShoppers = 1 }) => slowsShoppers)));
       for (const participant of participants) participant.start?.();
@@ -404,12 +403,7 @@ export function createMarketRun(
       disposableHosts?.stopSupervising();
       checkHistory();
       if (faults && cluster.hasEngine && seededRandom(seed ^ engineLossSalt)() < engineLossShare) {
-        await loseEngineData({
-          cluster,
-          clients,
-          until: (what, condition) => waitUntil(what, condition),
-          agree: () => replicasAgree(),
-        });
+        await loseEngineData({ cluster, clients, until: waitUntil, agree: replicasAgree });
       }
     },
   };

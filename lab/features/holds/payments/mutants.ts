@@ -1,9 +1,9 @@
 /** Deliberate bugs in the handling of payments that arrive late or twice. The simulator must detect each of them. */
-import { type MutantTable, requiringScarceGoods } from "../../../sim/mutant.ts";
+import { type MutantTable, requiring } from "../../../sim/mutant.ts";
 
 const file = "features/holds/payments.ts";
 
-export const mutants: MutantTable = requiringScarceGoods({
+export const mutants: MutantTable = requiring("needsScarceGoods", {
   "retaken-at-the-current-price": {
     rule: "a hold is taken again at its own prices",
     file,
