@@ -61,7 +61,9 @@ function tableDigests(file: string): Record<string, string> {
     const isUncompared =
       uncomparedTablesPattern.test(name) ||
       (legacyKeyTablesPattern.test(name) && hasFormat(database, "keyRuns"));
-    const rows = isUncompared ? [] : database.prepare(`SELECT * FROM ${name}`).all();
+    // The order was recorded without the index by position, which SQLite would now prefer.
+    const order = name === "order_events" ? "ORDER BY number, position" : "";
+    const rows = isUncompared ? [] : database.prepare(`SELECT * FROM ${name} ${order}`).all();
     return [`table ${name}`, digest([JSON.stringify([columns, rows], canonicalJsonReplacer)])];
   });
   database.close();

@@ -46,6 +46,7 @@ import { findOwnerlessRecords, type NamedPurchase } from "./ownerless-records.ts
 import {
   type CheckedOrders,
   checkOrders,
+  searchRefusedHolds,
   searchUnfinishedOrders,
   unfinishedOrdersView,
 } from "./unfinished-check.ts";
@@ -159,10 +160,14 @@ async function findPart(context: RouteContext, request: ErasureRequest): Promise
     if (force) return { ...records, position, refusedHolds: [], unfinished: [], linkedOrders: [] };
     const checked = await checkOrders(reads, records.orders);
     if (checked === undefined) continue;
-    const others = after === 0 && !purchase ? await searchUnfinishedOrders(reads, customer, context.now) : [];
+    const searchesAhead = after === 0 && !purchase;
+    const others = searchesAhead ? await searchUnfinishedOrders(reads, customer, context.now) : [];
     const byNumber = new Map([...checked.unfinished, ...others].map((order) => [order.number, order]));
     const unfinished = [...byNumber.values()].sort((a, b) => a.number - b.number);
-    return { ...records, ...checked, position, unfinished };
+    const refusedHolds = searchesAhead
+      ? await searchRefusedHolds(reads, customer, context.now)
+      : records.refusedHolds;
+    return { ...records, ...checked, position, unfinished, refusedHolds };
   }
 }
 

@@ -1,10 +1,14 @@
 /**
  * The front-end's part in refusing an erasure. The rules decide each command, but see only the orders that it lists. So
- * the front-end lists whole purchases, and looks at a customer's other orders before the first command.
+ * the front-end lists whole purchases, and looks at a customer's other orders and holds before the first command.
  */
-import type { Refusal } from "../../../app/schema.ts";
-import { findUnfinishedOrders, type UnfinishedOrder } from "../../../features/customers/unfinished-orders.ts";
-import { formatHash } from "../../../lib/hash128.ts";
+import { type Refusal, schema } from "../../../app/schema.ts";
+import {
+  findRefusedHolds,
+  findUnfinishedOrders,
+  type UnfinishedOrder,
+} from "../../../features/customers/unfinished-orders.ts";
+import { formatHash, type Hash128 } from "../../../lib/hash128.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { collectPurchase } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
@@ -70,6 +74,23 @@ export async function searchUnfinishedOrders(
     }),
   );
   return found.flat();
+}
+
+/** Returns some of the holds for which a payment of this customer was refused, also beyond the first part of an erasure. */
+export async function searchRefusedHolds(
+  reads: TableReads,
+  customer: string,
+  now: () => number,
+): Promise<readonly Hash128[]> {
+  const untilMs = now() + searchMsMax;
+  for (let after: number | undefined = 0; after !== undefined && now() < untilMs; ) {
+    const page = await reads.readSelectedChanges({ customer }, after, requestLimits.erasedRows);
+    const changes = page.rows.flatMap((row) => row.changes);
+    const holds = findRefusedHolds(schema, changes);
+    if (holds.length > 0) return holds;
+    after = page.next;
+  }
+  return [];
 }
 
 function nameOrders(orders: readonly UnfinishedOrder[], reason: "unshipped" | "unpaidRefund"): string {

@@ -100,6 +100,18 @@ test("among drawn checkouts, only `force` erases the id of a refused payment", a
   assert.equal(outcomes.size, 2);
 });
 
+test("a refused payment in a later part of an erasure prevents the first part too", async (t) => {
+  const { buy, ok, refused, send, world } = await openShop(t);
+  const customer = "ann";
+  for (let i = 0; i < 5; i++) await buy("Song", { customer });
+  const { id: hold } = await ok("POST /holds", { name: "Song", quantity: 1, customer });
+  for (const reference of ["pi_a", "pi_b"])
+    await send(`POST /holds/${hold}/confirm`, { reference, ifExpired: "retake" });
+  world.market.scannedRowsMax = 2;
+  assert.deepEqual((await refused("orders-unfinished", forget, { customer })).holds, [hold]);
+  assert.equal((await ok("GET /orders/0")).customer, customer);
+});
+
 test("the log refuses an erasure of a refused payment's id, whatever the front-end has checked", async (t) => {
   const { ok, send, world } = await openShop(t);
   const customer = "ann";
