@@ -44,7 +44,7 @@ const reportUnavailableProblem = problem(
 
 const unpaidUnavailableProblem = problem(
   "unavailable",
-  "The unpaid orders of these days could not be added up in time. Choose a shorter period, or leave out unpaid=true.",
+  "The unpaid orders of these days could not be added up in time. Try again, choose a shorter period, or leave out unpaid=true.",
 );
 
 type ReportCall = Call<undefined, ValuesOf<typeof reportQuery>>;

@@ -2,9 +2,11 @@
 import { present } from "../../../lib/assert.ts";
 import { quarterHourMs } from "../../../lib/iso-time.ts";
 import { type PeriodBounds, periodIndexOf } from "../../../market/revenue/revenue-report.ts";
+import { safeDefaultsSince } from "../../../market/versions.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import type { ReadServices } from "../../http/reads/read-services.ts";
+import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import { exportLimits } from "../../http/request/limits.ts";
 import { readUnpaid } from "../orders/reading/read-unpaid.ts";
 
@@ -26,7 +28,12 @@ export async function readUnpaidTotals(services: ReadServices, bounds: PeriodBou
   const [total, periods] = [zeroSum(), bounds.slice(1).map(zeroSum)];
   const reads = await TableReads.open(services);
   const timeOf = (i: number): number => present(bounds.at(i), "a bound") * quarterHourMs;
-  const selection = { unsettled: true, time: { since: timeOf(0), until: timeOf(-1) } } as const;
+  const selection = {
+    unsettled: true,
+    // A purchase with an unpaid order always needs staff.
+    ...(hasRulesVersion(services.replicas.rules, safeDefaultsSince) && { mayNeedStaff: true as const }),
+    time: { since: timeOf(0), until: timeOf(-1) },
+  } as const;
   for await (const { orders, next } of reads.newestOrders(selection, exportLimits.rowsPerPage)) {
     if (next !== undefined && services.now() >= deadlineMs) throw new TableUnavailable();
     const found = await readUnpaid(reads, orders);
