@@ -241,7 +241,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ],
     [
       "exports in progress",
-      `${exportLimits.producing} that are being produced; ${exportLimits.open} with those that wait for a slow client`,
+      `${exportLimits.producing} that are being produced; ${exportLimits.open} with those that wait for a slow client; ${exportLimits.spooled} over HTTP/1.0`,
       503,
     ],
     ["sales reports in progress", listLimits.reports, 503],

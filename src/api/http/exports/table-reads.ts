@@ -70,23 +70,29 @@ export class TableReads {
   readonly #services: ReadServices;
   /** The log position of the state that the export shows. */
   readonly #snapshotPosition: Position;
+  readonly #beforeQuery: () => void;
 
-  private constructor(services: ReadServices, at: Position) {
+  private constructor(services: ReadServices, at: Position, beforeQuery: () => void) {
     this.#services = services;
     this.#snapshotPosition = at;
+    this.#beforeQuery = beforeQuery;
   }
 
-  /** Creates a reader for the tables as of a log position that includes every change acknowledged before this call. */
-  static async open(services: ReadServices): Promise<TableReads> {
+  /**
+   * Creates a reader for the tables as of a log position that includes every change acknowledged before this call.
+   * `beforeQuery` may throw to end the reading.
+   */
+  static async open(services: ReadServices, beforeQuery = (): void => {}): Promise<TableReads> {
     const deadlineMs = services.now() + requestTimeouts.readDeadlineMs;
     const at = await new Promise<Position | undefined>((resolve) =>
       services.barriers.getPosition(deadlineMs, resolve),
     );
     if (at === undefined) throw new TableUnavailable();
-    return new TableReads(services, at);
+    return new TableReads(services, at, beforeQuery);
   }
 
   async #queryList(query: ListQuery): Promise<RowsResult> {
+    this.#beforeQuery();
     const { replicas, now } = this.#services;
     const deadlineMs = now() + requestTimeouts.readDeadlineMs;
     const found = await new Promise<ReadResult>((resolve) =>
@@ -121,6 +127,7 @@ export class TableReads {
 
   /** Throws `TableUnavailable` if no answer comes in time. */
   async query(query: Query, source: "replica" | "catalog" = "replica"): Promise<RowsResult> {
+    this.#beforeQuery();
     const found = await askReplicas(this.#services, query, freshnessAt(this.#snapshotPosition), source);
     if (found.kind === "failed") throw new TableUnavailable();
     return found;

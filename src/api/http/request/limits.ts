@@ -118,7 +118,10 @@ export const changeFeedLimits = {
    * replica's queue of lists.
    */
   pagesAtOnce: 4,
-  /** A request that has waited this long for its turn gets 503, because the page would come too late. */
+  /**
+   * A request that has waited this long for its turn gets 503, because the page would come too late. A long poll queues
+   * again instead, and gets an empty page when its time is over.
+   */
   turnWaitMs: 2_000,
   /** The longest time that a reader may wait for changes. */
   waitSeconds: 30,
@@ -145,6 +148,8 @@ export const exportLimits = {
   producing: 2,
   /** A new export gets 503 while this many are unfinished. Each holds one page in memory. */
   open: 8,
+  /** A new export over HTTP/1.0 gets 503 while this many such exports are unfinished. Each holds a temporary file. */
+  spooled: 2,
   rowsPerPage: 1_000,
   /** The number of items that always fits into one answer from a catalog, however long their text fields are. */
   itemsPerPage: 400,

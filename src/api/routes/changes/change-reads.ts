@@ -170,8 +170,17 @@ export class ChangeReads {
     while (this.#requestedPageCount < changeFeedLimits.pagesAtOnce) {
       const turn = this.#queue.shift();
       if (turn === undefined) return;
-      if (this.#services.now() - turn.queuedMs > changeFeedLimits.turnWaitMs) failRead(turn.read.http);
-      else this.#askReplica(turn.read, turn.freshness, turn.queuedMs + requestTimeouts.readDeadlineMs);
+      const { read, freshness, queuedMs } = turn;
+      const nowMs = this.#services.now();
+      if (nowMs - queuedMs <= changeFeedLimits.turnWaitMs)
+        this.#askReplica(read, freshness, queuedMs + requestTimeouts.readDeadlineMs);
+      else if (read.waitUntilMs === read.http.startedMs) failRead(read.http);
+      else if (this.#mayWait(read) && nowMs < this.#waitUntilMs(read))
+        this.#queue.push({ ...turn, queuedMs: nowMs });
+      else
+        this.#addComponents(read, freshness, (completed) =>
+          this.#sendPage(completed, emptyRows, position(read.query.after)),
+        );
     }
   }
 
@@ -181,36 +190,37 @@ export class ChangeReads {
     this.#services.replicas.askList(query, freshness, deadlineMs, (found) => {
       this.#requestedPageCount--;
       this.#startTurns();
-      const { item, prices } = query;
-      if (item === undefined || prices === "only" || found.kind === "failed" || found.next === undefined)
+      if (found.kind === "failed" || found.next === undefined)
         return this.#handlePage(read, freshness, found);
-      return this.#readComponents(read.http, item, found.position, (stockDependsOn) =>
-        this.#handlePage({ ...read, stockDependsOn }, freshness, found),
+      // The names must agree with an edit of the bundle that the page lists.
+      return this.#addComponents(read, freshnessAt(found.position), (completed) =>
+        this.#handlePage(completed, freshness, found),
       );
     });
   }
 
   /**
-   * Calls `then` with the names of the item's components, or with undefined if it is no bundle. The names are no older
-   * than the position `at`, so they agree with an edit of the bundle that a page of that position lists. If they cannot
-   * be read, it answers the request with an error instead.
+   * Calls `then` with the read, which has `stockDependsOn` if it follows a bundle's stock. If the item cannot be read, it
+   * answers the request with an error instead.
    */
-  #readComponents(
-    http: NodeHttpContext,
-    item: string,
-    at: Position,
-    then: (names: readonly string[] | undefined) => void,
+  #addComponents(
+    read: PendingChangesRead,
+    freshness: Freshness,
+    then: (read: PendingChangesRead) => void,
   ): void {
+    const [{ http }, { item, prices }] = [read, read.query];
+    if (item === undefined || prices === "only") return then(read);
     const { replicas, now } = this.#services;
     const deadlineMs = now() + requestTimeouts.readDeadlineMs;
-    replicas.ask({ kind: "item", item }, freshnessAt(at), "replica", deadlineMs, (found) => {
+    replicas.ask({ kind: "item", item }, freshness, "replica", deadlineMs, (found) => {
       const rows = found.kind === "rows" ? tryDecode(() => readItemRows(found.rows)) : undefined;
       if (found.kind === "failed" || rows === undefined) return failRead(http);
       const [row] = rows;
       // The item was renamed after the page had been read.
       if (row === undefined)
         return respondProblem(http, itemNotFound(item), addPositionHeader([], found.position));
-      return then(row.links?.uses?.map(({ name }) => present(name, "a component's name")));
+      const stockDependsOn = row.links?.uses?.map(({ name }) => present(name, "a component's name"));
+      return then({ ...read, stockDependsOn });
     });
   }
 
@@ -228,8 +238,7 @@ export class ChangeReads {
     if (query.before !== undefined) return this.#sendPage(read, found.rows, next, found.position);
     const isEmpty = found.rows[0] === 0;
     const nowMs = this.#services.now();
-    const mayWait = !this.#isStopping && !isDisconnected(http);
-    if (isEmpty && mayWait) {
+    if (isEmpty && this.#mayWait(read)) {
       const rest = { ...read, query: { ...query, after: next } };
       // The replica stopped searching before the end of the feed, so ask it to continue.
       if (
@@ -240,6 +249,10 @@ export class ChangeReads {
       if (nowMs < waitUntilMs) return this.#waitForNextPosition(rest, next);
     }
     return this.#sendPage(read, found.rows, next);
+  }
+
+  #mayWait({ http }: PendingChangesRead): boolean {
+    return !this.#isStopping && !isDisconnected(http);
   }
 
   #waitUntilMs({ http, waitUntilMs }: PendingChangesRead): number {

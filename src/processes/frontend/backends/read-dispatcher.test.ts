@@ -259,8 +259,9 @@ describe("the dispatching of reads that catalogs may answer", () => {
   });
 });
 
-test("the read dispatcher splits a large backlog of reads into frames of at most 1 MiB", () => {
-  const { dispatcher } = new World([1, 2], 1);
+test("the read dispatcher splits a full backlog of reads into frames of at most 1 MiB, and refuses one more read", () => {
+  const world = new World([1, 2], 1);
+  const { dispatcher } = world;
   const text = "💶".repeat(requestLimits.nameCodePoints);
   const filter = { item: text, customer: text, reference: text };
   const range = {
@@ -270,6 +271,8 @@ test("the read dispatcher splits a large backlog of reads into frames of at most
   };
   for (let i = 0; i < queryLimits.pending; i++)
     dispatcher.ask({ kind: "orders", ...filter, ...range }, latest, "leader", deadlineMs, () => {});
+  world.ask(itemQuery, latest);
+  assert.deepEqual(world.outcomes, ["failed"]);
   let questionsSent = 0;
   dispatcher.flush(0, (link, questions) => {
     const body = new ByteWriter();

@@ -1,9 +1,14 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect, Socket } from "node:net";
 import { test } from "node:test";
+import { httpLimits } from "../../../api/http/request/limits.ts";
+import { present } from "../../../lib/assert.ts";
 import {
   setUpSharedWorld,
   startWorldForTest,
   statusAndReason,
+  until,
 } from "../test-support/fake-world.test-support.ts";
 
 const world = setUpSharedWorld({ replicas: 3 });
@@ -124,3 +129,31 @@ test("an export ends whatever its pages' sizes are in characters and in bytes", 
   const reply = await fetch(`${own.url}/stocks?format=csv`, { signal: AbortSignal.timeout(30_000) });
   assert.equal((await reply.text()).match(/,s\d+,/g)?.length, rows.length);
 });
+
+for (const [query, listKind] of [
+  ["payments=true&until=2099-01-01T00:00:00Z", "changes"],
+  ["shipping=true", "orders"],
+  ["q=nobody", "orders"],
+] as const)
+  test(`an export with ${query} keeps its connection open while it searches, and stops when its client leaves`, async (t) => {
+    const { url, port, post, market, replicas } = await startWorldForTest(t);
+    const replica = Object.assign(present(replicas[0], "a replica"), { listKind });
+    const [path, pages] = [`/orders?format=csv&${query}`, 20];
+    for (let i = 0; i < pages; i++) await post("/orders", { name: "FishCo", quantity: 1 });
+    market.scannedRowsMax = 1;
+    const { mock } = t.mock.method(Socket.prototype, "setTimeout");
+    assert.match(await (await fetch(url + path)).text(), /order_number/);
+    const restarts = mock.calls.filter((call) => call.arguments[0] === httpLimits.connectionTimeoutMs).length;
+    assert.ok(replica.lists >= pages && restarts >= replica.lists, `${restarts} for ${replica.lists} pages`);
+
+    Object.assign(replica, { holdsLists: true, lists: 0 });
+    const sockets = [0, 1].map(() => connect(port, "127.0.0.1"));
+    for (const socket of sockets) socket.write(`GET ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n`);
+    await until("both exports to begin", () => replica.heldQueries === 2);
+    await Promise.all(sockets.map((socket) => once(socket.resetAndDestroy(), "close")));
+    replica.releaseLists();
+    let status = 503;
+    while (status === 503) ({ status } = await fetch(`${url}/stocks?format=csv`));
+    assert.equal(status, 200);
+    assert.ok(replica.lists <= 4, `${replica.lists} pages`);
+  });

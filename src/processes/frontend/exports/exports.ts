@@ -45,8 +45,12 @@ export class Exports implements Exporter {
     table: TableTextGenerator<Options>,
     options: Options & ExportOptions,
   ): void {
-    const producing = [...this.#openExports].filter(({ response }) => !response.writableNeedDrain);
-    if (producing.length >= exportLimits.producing || this.#openExports.size >= exportLimits.open)
+    const open = [...this.#openExports];
+    if (
+      open.length >= exportLimits.open ||
+      open.filter(({ response }) => !response.writableNeedDrain).length >= exportLimits.producing ||
+      (isSpooled(http) && open.filter(isSpooled).length >= exportLimits.spooled)
+    )
       return respondProblem(http, tooManyListRequests);
     this.#openExports.add(http);
     void this.#send(table, http, options).finally(() => this.#openExports.delete(http));
@@ -58,20 +62,31 @@ export class Exports implements Exporter {
     http: NodeHttpContext,
     options: Options & ExportOptions,
   ): Promise<void> {
-    const { request, response } = http;
+    const { response } = http;
     try {
-      const reads = await TableReads.open(this.#services);
+      const reads = await TableReads.open(this.#services, () => keepConnected(http));
       const texts = whileConnected(http, table(reads, this.#context.renderer, options, this.#market));
       const headers = ["cache-control", cacheControl, "content-type", exportMediaTypes[options.format]];
-      await (request.httpVersion === "1.1" ? sendParts : sendWithContentLength)(http, headers, texts);
+      await (isSpooled(http) ? sendWithContentLength : sendParts)(http, headers, texts);
     } catch (error) {
       if (error instanceof TableRefused) return respondProblem(http, error.problem);
       if (!(error instanceof TableUnavailable)) throw error;
       // Abort the connection, so that the client can tell that the reply is incomplete.
-      if (response.headersSent) response.destroy();
+      if (response.headersSent || isDisconnected(http)) response.destroy();
       else respondProblem(http, readTimedOut);
     }
   }
+}
+
+const isSpooled = ({ request }: NodeHttpContext): boolean => request.httpVersion !== "1.1";
+
+/**
+ * An export may read many pages before it has a row to send. So each query restarts the connection's timeout, or ends
+ * the export if its client has left.
+ */
+function keepConnected(http: NodeHttpContext): void {
+  if (isDisconnected(http)) throw new TableUnavailable();
+  http.request.socket.setTimeout(httpLimits.connectionTimeoutMs);
 }
 
 async function* whileConnected<Part>(
@@ -98,12 +113,9 @@ async function sendParts(
   const { request, response, metrics, route, startedMs } = http;
   for await (const part of parts) {
     if (!response.headersSent) response.writeHead(200, headers);
-    // An empty part means that a page had no matching rows. Many such pages may follow, so restart the connection's
-    // timeout.
-    if (part.length === 0) request.socket.setTimeout(httpLimits.connectionTimeoutMs);
     // Write bytes. Node measures a string in bytes when it asks us to wait, but in characters when it decides whether
     // to emit "drain", so a text beyond ASCII could wait forever.
-    else if (!response.write(Buffer.from(part))) await whenDrained(response, request.socket);
+    if (part.length > 0 && !response.write(Buffer.from(part))) await whenDrained(response, request.socket);
   }
   if (isDisconnected(http)) return;
   if (!response.headersSent) response.writeHead(200, headers);
@@ -116,12 +128,8 @@ async function sendWithContentLength(
   headers: string[],
   texts: AsyncIterable<string>,
 ): Promise<void> {
-  const { socket } = http.request;
   const { spool } = await import("./spool.ts");
-  // Disable the socket timeout, because nothing is sent until the temporary file is complete. Reading each page has its
-  // own deadline.
-  socket.setTimeout(0);
-  const file = await spool(texts).finally(() => socket.setTimeout(httpLimits.connectionTimeoutMs));
+  const file = await spool(texts);
   if ("status" in file) return respondProblem(http, file);
   const content = whileConnected<Uint8Array>(http, file.content);
   // If the temporary file cannot be read, close the connection. The client notices, because it gets fewer bytes than

@@ -10,7 +10,7 @@ import type { Readable } from "node:stream";
 import { type Problem, problem } from "../../../api/http/request/problem.ts";
 import { systemErrorCode } from "../../../lib/failure.ts";
 
-/** The maximum size of one temporary export file. A front-end has at most `exportLimits.open` such files. */
+/** The maximum size of one temporary export file. A front-end has at most `exportLimits.spooled` such files. */
 const fileBytesMax = 1024 ** 3;
 
 const useHttp11Advice = "use HTTP/1.1, which needs no such file (in nginx: proxy_http_version 1.1)";
