@@ -62,7 +62,8 @@ const systems = {
   },
 };
 
-const usage = `Usage: node client.mjs ${Object.keys(systems).join("|")} [--url URL] [--p 0.5] [--rounds 20] [--item NAME]...`;
+const usage = `Usage: node client.mjs ${Object.keys(systems).join("|")} [--url URL] [--p 0.5] [--rounds 20] [--item NAME]...
+Each round looks up a random item, and orders it with the probability --p, from 0 to 1.`;
 
 /** @type {(problem: string) => never} */
 const refuse = (problem) => {

@@ -25,7 +25,7 @@ function navigateTo(path: string): void {
   resetScrollAndFocus();
 }
 
-const actions = serverActions(headers, navigateTo);
+const actions = serverActions(headers, navigateTo, () => state.rights.isSample === true);
 
 function scheduleRender(): void {
   if (isRenderScheduled) return;

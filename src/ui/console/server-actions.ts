@@ -28,6 +28,7 @@ Continue only if this market is for practice.`;
 export function serverActions(
   headers: Readonly<Record<string, string>>,
   go: ConsoleActions["go"],
+  isSample: () => boolean,
 ): ConsoleActions {
   let isConfirmed = false;
   const sender = new Sender({ url: `${location.origin}/api/market`, attemptTimeoutMs: deadlinesMs.change });
@@ -104,7 +105,7 @@ export function serverActions(
         line === `${method} ${path}` ? [JSON.parse(body ?? "null")] : [],
       ),
     confirmSimulation: () => {
-      isConfirmed ||= confirm(simulationWarning);
+      isConfirmed ||= isSample() || confirm(simulationWarning);
       if (!isConfirmed)
         throw new Error("Nothing was done. Simulated buyers start only if you confirm the warning.");
     },

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { makeClusterStatus } from "../../health/cluster.test-support.ts";
 import type { ObservedCluster } from "../../health/observed-cluster.ts";
+import { seededRandom } from "../../lib/random.ts";
 import type { TierContents } from "../../protocol/tier-contents.ts";
 import { lastingFindings } from "./tier-findings.ts";
 import { tierMarks } from "./tier-marks.ts";
@@ -110,4 +111,68 @@ test("a request id that a restarted front-end uses again is no repeated order", 
       },
     });
   assert.deepEqual([kinds(startedAt(0)), kinds(startedAt(2))], [["twice", "refused"], []]);
+});
+
+const lasting = (cluster: ObservedCluster): ObservedCluster => ({ ...cluster, earlier: cluster.processes });
+const verdictOn = (cluster: ObservedCluster, promise: string): string | undefined =>
+  judgeTierPromises(lasting(cluster)).find(({ title }) => title === promise)?.verdict;
+const noAnswers = { answered: 0, failed: 0, latest: [], confirmed: [], failing: {} };
+
+/** Two catalogs had five units, and have each sold some without telling the other. */
+function splitCatalogs(sold: readonly number[], frontend: TierContents): ObservedCluster {
+  const buy = sold.reduce((a, b) => a + b);
+  const totals = { size: 1, items: [{ name: "Tux", buy, sell: 0 }] };
+  const cluster = observe({
+    "frontend-1": frontend,
+    "order-3": { log: { size: buy, hash: "a", from: 0, latest: [], totals } },
+  });
+  const catalogs = cluster.processes
+    .filter(({ role }) => role === "catalog")
+    .flatMap((row) =>
+      sold.map((volume, i) => {
+        const items = [{ name: "Tux", quantity: 5 - volume, first: 5, refills: 0, volume }];
+        return { ...row, name: `catalog-${i + 1}`, id: i + 1, contents: { stock: { size: 1, items } } };
+      }),
+    );
+  return {
+    ...cluster,
+    processes: [...cluster.processes.filter(({ role }) => role !== "catalog"), ...catalogs],
+  };
+}
+
+test("whatever two catalogs sell apart, no promise holds that a shopkeeper can refute", () => {
+  const random = seededRandom(1);
+  const draw = (): number => Math.floor(random() * 6);
+  for (let round = 0; round < 300; round++) {
+    const [a, b, quantity] = [draw(), draw(), draw()];
+    const cluster = splitCatalogs([a, b], {
+      cache: { size: 1, first: [{ items: [{ name: "Tux", quantity }] }] },
+    });
+    const facts = `sold ${a} and ${b}, cached ${quantity}`;
+    assert.equal(verdictOn(cluster, "Never oversold"), a + b > 5 ? "broken" : "holds", facts);
+    assert.equal(
+      tierMarks(lasting(cluster)).some(({ word }) => word === "oversold"),
+      a + b > 5,
+      facts,
+    );
+    assert.equal(verdictOn({ ...cluster, leader: null }, "Never oversold"), "not-judged", facts);
+    assert.equal(verdictOn(cluster, "Fresh cache") === "holds", a === b && quantity === 5 - a, facts);
+  }
+});
+
+test("the mark of a lost order names that order, whichever order has its number now", () => {
+  const confirmed = [{ number: 5, name: "Fox", side: "buy", quantity: 4 }] as const;
+  const cluster = observe({ "order-3": log(5, 6), "frontend-1": { clients: { ...noAnswers, confirmed } } });
+  assert.deepEqual(tierMarks(lasting(cluster)), [
+    { table: "logs", row: 5, column: "order-3", word: "(lost: buy 4 Fox)" },
+  ]);
+});
+
+test("wrong stock is worse than a failed order", () => {
+  const failing = { order: { count: 1, last: { at: 0, line: "POST /orders", status: 500 } } };
+  const cluster = splitCatalogs([1, 1], { clients: { ...noAnswers, failing } });
+  assert.deepEqual(
+    tierProblems(lasting(cluster)).map(({ title, severity }) => `${severity}: ${title}`),
+    ["critical: The stock does not match the orders", "critical: The last order failed"],
+  );
 });

@@ -37,6 +37,8 @@ export type Finding =
   /** It has both counts, so it lasts only while the item is not traded. Orders on their way cause such differences too. */
   | ({ readonly kind: "wrong-sum"; readonly name: string } & StockSum["mismatches"][number])
   | { readonly kind: "oversold"; readonly server: string; readonly name: string }
+  /** The orders have taken more than existed. Catalogs that are cut off from each other can each stay at zero meanwhile. */
+  | { readonly kind: "negative-sum"; readonly name: string; readonly sum: number }
   | { readonly kind: "stale"; readonly name: string; readonly cached: number }
   /** A log ends so far behind another that it lacks more orders than that one shows. `last` is -1 if it is empty. */
   | { readonly kind: "behind"; readonly server: string; readonly last: number }
@@ -136,14 +138,14 @@ export function findDifferences(cluster: ObservedCluster): readonly Finding[] {
     .map(({ name, quantity }): Finding => ({ kind: "stale", name, cached: quantity }));
   const ofStock = [...stock].flatMap(([name, quantities]): readonly Finding[] => {
     const spread = Math.max(...quantities.values()) - Math.min(...quantities.values());
+    const { expected: sum = 0, mismatches } = stockSum(cluster, name);
     return [
+      ...(sum < 0 ? [{ kind: "negative-sum", name, sum } as const] : []),
       ...[...quantities].flatMap(([server, units]) =>
         units < 0 ? [{ kind: "oversold", server, name } as const] : [],
       ),
       ...(spread > 0 ? [{ kind: "unequal-stock", name, spread } as const] : []),
-      ...stockSum(cluster, name).mismatches.map(
-        (counts): Finding => ({ kind: "wrong-sum", name, ...counts }),
-      ),
+      ...mismatches.map((counts): Finding => ({ kind: "wrong-sum", name, ...counts })),
     ];
   });
   return [
@@ -154,9 +156,10 @@ export function findDifferences(cluster: ObservedCluster): readonly Finding[] {
   ];
 }
 
-const severityRank: Readonly<Record<Finding["kind"], number>> = {
-  ...{ failing: 0, lost: 1, twice: 1, refused: 1, oversold: 2, differing: 3 },
-  ...{ behind: 4, missing: 4, "older-orders": 4, "unequal-stock": 4, "wrong-sum": 5, stale: 6 },
+/** Wrong orders and wrong stock are worse than a failed request, because their clients are not told. */
+export const severityRank: Readonly<Record<Finding["kind"], number>> = {
+  ...{ lost: 0, twice: 0, refused: 0, oversold: 1, "negative-sum": 1, differing: 2, "unequal-stock": 3 },
+  ...{ "wrong-sum": 4, failing: 5, behind: 6, missing: 6, "older-orders": 6, stale: 7 },
 };
 
 /** The requests that fail, and the differences that have lasted, the worst first. */

@@ -1,13 +1,14 @@
 /** Says where the screen Tiers marks each finding. The header announces the same findings, so none of them lacks a mark. */
 import { type ObservedCluster, seenContents } from "../../health/observed-cluster.ts";
 import { type Finding, hasOtherOrder, lastingFindings, orderIn } from "./tier-findings.ts";
+import { orderText } from "./tier-verdicts.ts";
 
 /** The screen shows the row of each mark, even if that row is not among the latest. */
 export interface Mark {
   readonly table: "cache" | "logs" | "stock" | "clients";
   /** An item's name, an order's number, "in all" for a log's size, or a kind of request. */
   readonly row: string | number;
-  /** A server's name, or a cached quantity. Absent for the cell that stands for the whole row. */
+  /** A server's name, "Sum", or a cached quantity. Absent for the cell that stands for the whole row. */
   readonly column?: string | number;
   readonly word: string;
 }
@@ -25,6 +26,7 @@ function marksOf(finding: Finding, { processes }: ObservedCluster): readonly Mar
     case "stale":
       return [{ table: "cache", row: finding.name, column: finding.cached, word: "stale" }];
     case "lost":
+      return [inLog(finding.server, finding.order.number, `(lost: ${orderText(finding.order)})`)];
     case "refused":
       return [inLog(finding.server, finding.order.number, finding.kind)];
     case "twice": {
@@ -48,6 +50,8 @@ function marksOf(finding: Finding, { processes }: ObservedCluster): readonly Mar
       return [{ table: "stock", row: finding.name, word: "differs" }];
     case "oversold":
       return [{ table: "stock", row: finding.name, column: finding.server, word: "oversold" }];
+    case "negative-sum":
+      return [{ table: "stock", row: finding.name, column: "Sum", word: "oversold" }];
     case "wrong-sum": {
       const { name, server, traded, ordered } = finding;
       const word =

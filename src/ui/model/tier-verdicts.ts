@@ -6,7 +6,14 @@ import { countWithNoun } from "../../protocol/process-events.ts";
 import type { SeenOrder } from "../../protocol/tier-contents.ts";
 import type { PromiseVerdict } from "./frames.ts";
 import { stockSum } from "./stock-sums.ts";
-import { type Finding, findDifferences, lastingFindings, orderIn, seenStock } from "./tier-findings.ts";
+import {
+  type Finding,
+  findDifferences,
+  lastingFindings,
+  orderIn,
+  seenStock,
+  severityRank,
+} from "./tier-findings.ts";
 
 const factsShownMax = 3;
 
@@ -52,6 +59,11 @@ function describe(finding: Finding, { processes }: ObservedCluster): readonly [t
     }
     case "oversold":
       return ["An item is oversold", `${finding.name}: ${stockOf(finding.name)}.`];
+    case "negative-sum":
+      return [
+        "An item is oversold",
+        `${finding.name}: its first stock, refills and orders add up to ${finding.sum}.`,
+      ];
     case "stale":
       return [
         "The cache is stale",
@@ -82,7 +94,7 @@ function listFacts(findings: readonly Finding[], cluster: ObservedCluster): stri
 export function tierProblems(cluster: ObservedCluster): readonly Problem[] {
   return [...Map.groupBy(lastingFindings(cluster), (finding) => describe(finding, cluster)[0])].map(
     ([title, all]) => ({
-      severity: all[0]?.kind === "failing" ? "critical" : "warning",
+      severity: all.some(({ kind }) => severityRank[kind] <= severityRank.failing) ? "critical" : "warning",
       title,
       meaning: listFacts(all, cluster),
     }),
@@ -100,6 +112,8 @@ interface ComparedPromise extends Pick<TierVerdict, "title" | "text"> {
   readonly compared: readonly [what: string, count: number];
   /** The servers that the promise covers, but whose contents are unknown. */
   readonly unseen?: readonly string[];
+  /** A sentence that says why the comparison does not prove the promise. */
+  readonly doubt?: string | false;
 }
 
 /** The promises that this system's documents can express. Pygmy has no order numbers, and replicates no orders. */
@@ -109,6 +123,7 @@ function comparedPromises(cluster: ObservedCluster): readonly ComparedPromise[] 
   const [cache] = seenContents(processes, "cache").values();
   const [logs, catalogs] = [seenContents(processes, "log"), seenContents(processes, "stock")];
   const stock = seenStock(processes);
+  const sums = [...stock.keys()].map((name) => stockSum(cluster, name));
   const unseenCatalogs = serverNames(cluster, "catalog").filter((name) => !catalogs.has(name));
   const cached = cache?.first.flatMap(({ items }) => items).filter(({ name }) => stock.has(name)) ?? [];
   const kept = clients?.confirmed.filter(({ number }) => orderIn(logs.get(leader ?? ""), number)) ?? [];
@@ -142,22 +157,24 @@ function comparedPromises(cluster: ObservedCluster): readonly ComparedPromise[] 
       text: "A cached quantity is the catalog's.",
       brokenBy: ["stale"],
       compared: ["Cached quantities", cached.length],
+      unseen: unseenCatalogs,
+      doubt:
+        cached.some(({ name }) => new Set(stock.get(name)?.values()).size > 1) &&
+        "This cannot be judged while the catalogs differ.",
     },
     {
       title: "Never oversold",
-      text: "No stock is below zero.",
-      brokenBy: ["oversold"],
+      text: "Orders take no more units than exist, and no stock is below zero.",
+      brokenBy: ["oversold", "negative-sum"],
       compared: ["Items", stock.size],
       unseen: unseenCatalogs,
+      doubt: sums.some(({ expected }) => expected === undefined) && "An item's sum is unknown.",
     },
     {
       title: "Stock adds up",
       text: "Each traded unit belongs to an order.",
       brokenBy: ["wrong-sum"],
-      compared: [
-        "Items",
-        [...stock.keys()].filter((name) => stockSum(cluster, name).orders !== undefined).length,
-      ],
+      compared: ["Items", sums.filter(({ orders }) => orders !== undefined).length],
       unseen: unseenCatalogs,
     },
     {
@@ -183,7 +200,7 @@ export function judgeTierPromises(cluster: ObservedCluster): readonly TierVerdic
       ? `${clients.failed} of ${clients.answered} requests have failed since the front-end started.`
       : "The front-end's answers are unknown.",
   };
-  const judge = ({ title, text, brokenBy, compared, unseen = [] }: ComparedPromise): TierVerdict => {
+  const judge = ({ title, text, brokenBy, compared, unseen = [], doubt }: ComparedPromise): TierVerdict => {
     const broken = lasting.filter(({ kind }) => brokenBy.includes(kind));
     if (broken.length > 0) return { title, text, verdict: "broken", evidence: listFacts(broken, cluster) };
     if (current.some(({ kind }) => brokenBy.includes(kind)))
@@ -194,8 +211,8 @@ export function judgeTierPromises(cluster: ObservedCluster): readonly TierVerdic
         evidence: "A difference was seen, but not yet for a second.",
       };
     const [what, count] = compared;
-    const verdict = count > 0 && unseen.length === 0 ? "holds" : "not-judged";
-    const unknown = unseen.length > 0 ? ` Unknown: ${unseen.join(", ")}.` : "";
+    const verdict = count > 0 && unseen.length === 0 && !doubt ? "holds" : "not-judged";
+    const unknown = unseen.length > 0 ? ` Unknown: ${unseen.join(", ")}.` : doubt ? ` ${doubt}` : "";
     return { title, text, verdict, evidence: `${what} compared: ${count}.${unknown}` };
   };
   return [answered, ...comparedPromises(cluster).map(judge)];

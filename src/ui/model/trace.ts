@@ -30,7 +30,7 @@ export interface OrderTrace {
    * items, and answered the order only after they had done so or their leases had expired.
    */
   readonly holders: readonly string[];
-  /** How many times the client repeated the request and received the stored reply. */
+  /** How often the log has the request again. It does not show which replies reached the client. */
   readonly repeats: number;
   readonly cancelled?: LogEntry;
   /** When each replica reported having applied the order. Known only for orders placed while the console was open. */

@@ -34,6 +34,7 @@ export interface ConsoleActions {
   ask(path: string, body?: unknown): Promise<unknown>;
   /**
    * Asks the user, once per tab, to confirm that simulated buyers may place real orders. Throws if the user declines.
+   * A sample market needs no confirmation.
    */
   confirmSimulation(): void;
 }

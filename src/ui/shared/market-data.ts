@@ -80,5 +80,14 @@ export function useAsyncData<Data>(
 
 const loadedItemsMax = 200;
 
-export const loadItems = async (actions: ConsoleActions, resource: string): Promise<readonly Item[]> =>
-  unwrapReply(await actions.market("GET", `${resource}?limit=${loadedItemsMax}`));
+export const loadItems = async (
+  actions: ConsoleActions,
+  resource: string,
+  consistency?: "stale",
+): Promise<readonly Item[]> =>
+  unwrapReply(
+    await actions.market(
+      "GET",
+      `${resource}?limit=${loadedItemsMax}${consistency ? `&consistency=${consistency}` : ""}`,
+    ),
+  );

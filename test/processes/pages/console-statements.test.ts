@@ -368,7 +368,7 @@ interface ManualFault {
 const manualFaults: Readonly<Record<string, ManualFault>> = {
   "a confirmed order is lost": {
     systems: ["flask", "asterix", "toystore"],
-    mark: /lost/,
+    mark: /lost: buy \d Tux/,
     async cause(trial, leader, units) {
       await cut(trial, leader, "followers");
       const { data } = await trial.witness.order("Tux", units);

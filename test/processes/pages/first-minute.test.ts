@@ -141,10 +141,12 @@ test("a newcomer looks up, buys, kills the leader and finds the order, by keyboa
   await t.test(
     "an order that is tried again after `pause followers` and a reload is placed once",
     async () => {
+      await market.ask({ verb: "pause", name: "followers" });
+      await see("Orders wait");
       await page.clock.install();
       await page.goto(address);
       await see("Order #4");
-      await market.ask({ verb: "pause", name: "followers" });
+      await page.getByRole("option", { name: "BoarCo" }).waitFor({ state: "attached" });
       await Promise.all([page.waitForRequest(/market\/orders$/), click("Buy one")]);
       await skipDeadline(page);
       await page.getByText("Try again: it will not be done twice.").waitFor();
@@ -176,7 +178,6 @@ test("a newcomer looks up, buys, kills the leader and finds the order, by keyboa
   });
 
   await t.test("lesson 1 runs three times in a row, and judges each run by its own order", async () => {
-    page.on("dialog", (dialog) => void dialog.accept());
     await open("Lessons");
     await runLesson(page, 1, [2, 2, 2]);
     await open("Items");

@@ -194,6 +194,8 @@ export class TierWitness {
         if (Number(held[i]) < 0) findings.push(`oversold ${server} ${toy}`);
         if (books.length > 0 && lacking !== 0) findings.push(`wrong-sum ${server} ${toy} ${lacking}`);
       }
+    for (const [i, toy] of toys.entries())
+      if (claims.sums[i] !== undefined && sum(toy) < 0) findings.push(`negative-sum ${toy} ${sum(toy)}`);
     // Only Asterix resends an order, and its catalog has then given out units that no client was told of.
     for (const claim of this.#system === "asterix" ? claims.findings : []) {
       const [, kind, units, toy = ""] = /^(twice|refused) (\d+) (\w+)$/.exec(claim) ?? [];
@@ -206,7 +208,7 @@ export class TierWitness {
     const broken = {
       Answered: failed > 0,
       "Fresh cache": has(/^stale/),
-      "Never oversold": has(/^oversold/),
+      "Never oversold": has(/^(oversold|negative-sum)/),
       "Stock adds up": has(/^wrong-sum/),
       "At most once": has(/^(twice|refused)/),
       "Same stock": has(/^unequal/),

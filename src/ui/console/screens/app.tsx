@@ -66,8 +66,11 @@ function healthSummary(
   if (connection === "lost") return ["bad", "Connecting …"];
   if (cluster === undefined) return ["odd", "Connecting …"];
   const { outage, problems } = judgeCluster(cluster);
-  if (problems.length === 0) return ["good", "All is well"];
-  if (outage === undefined) return ["odd", `${plural(problems.length, "thing")} to look at`, "/processes"];
+  // Each of the user's own tiers has a notice, which reports no fault.
+  const unwatched = cluster.externalTiers?.length ?? 0;
+  const count = problems.length - unwatched;
+  if (count === 0) return ["good", unwatched > 0 ? "No fault is seen" : "All is well"];
+  if (outage === undefined) return ["odd", `${plural(count, "thing")} to look at`, "/processes"];
   return [
     "bad",
     outage,

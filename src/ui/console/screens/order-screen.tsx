@@ -99,7 +99,7 @@ function orderTraceSteps(trace: OrderTrace, frontends: readonly string[]): reado
   if (repeats > 0)
     known.push({
       at: 0,
-      text: `The same request came ${plural(repeats, "more time", "more times")}, and got the same answer`,
+      text: `The same request came ${plural(repeats, "more time", "more times")}, and was not carried out again`,
     });
   return known;
 }

@@ -111,7 +111,8 @@ function StockPicture({ cluster, marks }: PictureProps): JSX.Element {
   const rows = [...seenStock(cluster.processes)].map(([name, quantities]): readonly Cell[] => {
     const { first, refills, orders, expected } = stockSum(cluster, name);
     const held = catalogs.map((server): Cell => [quantities.get(server), wordsAt(marks, name, server)]);
-    return [[name, wordsAt(marks, name)], [first], signed(refills), signed(orders), [expected], ...held];
+    const sum: Cell = [expected, wordsAt(marks, name, "Sum")];
+    return [[name, wordsAt(marks, name)], [first], signed(refills), signed(orders), sum, ...held];
   });
   const [stock] = seenContents(cluster.processes, "stock").values();
   const note =

@@ -72,7 +72,9 @@ function TrySteps({ state, actions, cluster }: ScreenProps & { cluster: ClusterS
     const reply = await actions.market(method, path, body);
     return { ...reply, data: unwrapReply<Data>(reply) };
   };
-  const load = () => Promise.all([loadItems(actions, resource), ask<Api["Caller"]>("GET", "-/caller")]);
+  // Only the names are shown, and the buttons must also work without a majority.
+  const load = () =>
+    Promise.all([loadItems(actions, resource, "stale"), ask<Api["Caller"]>("GET", "-/caller")]);
   const { data: [items = [], caller] = [], failure } = useAsyncData(resource, load, refreshMs);
   const [chosen, setChosen] = useTabState<string>("chosen item");
   const [seen, setSeen] = useTabState<Answer<Item>>("look-up");
