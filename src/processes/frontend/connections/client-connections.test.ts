@@ -1,13 +1,14 @@
 /** Tests which clients an overloaded front-end admits, and which it answers first. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { connect, type Socket } from "node:net";
+import { connect, Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import type { Peer } from "../../../api/http/request/caller.ts";
 import { liveLimits } from "../../../api/services/live/limits.ts";
 import { until } from "../test-support/fake-world.test-support.ts";
 import { openTestListener } from "../test-support/listener.test-support.ts";
+import { ClientConnections } from "./client-connections.ts";
 
 const rawGet = (url: string): string => `GET ${url} HTTP/1.1\r\nHost: a\r\n\r\n`;
 
@@ -142,4 +143,18 @@ test("refused clients that are slow to close do not keep the next ones from gett
   await until("the only connection to be busy", () => requests() === 1);
   for (let i = 0; i < 100; i++)
     assert.match(await text(send().iterator({ destroyOnReturn: false })), /^HTTP\/1.1 503/);
+});
+
+// The sockets are not connected, because both ends of so many would exceed common limits on open files.
+test("20,000 connections are admitted, and a further one takes the place of the longest idle", () => {
+  const connections = new ClientConnections(65_536, () => performance.now() * 1_000, assert.fail);
+  const sockets = Array.from({ length: 20_000 }, () => new Socket());
+  assert.ok(sockets.every((socket) => connections.add(socket) !== undefined));
+  assert.deepEqual([connections.open, connections.evictions], [20_000, 0]);
+  assert.notEqual(connections.add(new Socket()), undefined);
+  assert.deepEqual([connections.open, connections.evictions], [20_000, 1]);
+  assert.deepEqual(
+    sockets.filter(({ destroyed }) => destroyed),
+    sockets.slice(0, 1),
+  );
 });

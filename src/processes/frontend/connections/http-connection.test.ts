@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { httpLimits } from "../../../api/http/request/limits.ts";
-import { longTest } from "../../../lib/depth.test-support.ts";
+import { fullTest, longTest } from "../../../lib/depth.test-support.ts";
 import { sendRaw, until } from "../test-support/fake-world.test-support.ts";
 import { openTestListener, type TestListener } from "../test-support/listener.test-support.ts";
 import type { FastPathHandler, RequestHandler } from "./http-connection.ts";
@@ -313,6 +313,23 @@ test("a connection without traffic is closed on timeout, whether it is idle or w
   waiting.socket.write(rawGet("/later"));
   await Promise.all([once(idle.socket, "end"), once(waiting.socket, "end")]);
   assert.ok(idle.text().endsWith("direct/direct/11.") && waiting.text().endsWith("node/first."));
+});
+
+fullTest("by default, an unused connection is closed after 10 s, and an idle one after 65 s", async (t) => {
+  const served = await startServer(t);
+  const idle = await connectClient(served, "/direct/first");
+  const startedMs = performance.now();
+  const secondsUntilEnd = async (socket: Socket) => {
+    await once(socket, "end");
+    return (performance.now() - startedMs) / 1_000;
+  };
+  const unused = connect(served.port, "127.0.0.1").resume();
+  const [unusedSeconds, idleSeconds] = await Promise.all([
+    secondsUntilEnd(unused),
+    secondsUntilEnd(idle.socket),
+  ]);
+  assert.ok(unusedSeconds >= 9.9 && unusedSeconds < 30, `${unusedSeconds}`);
+  assert.ok(idleSeconds >= 65 && idleSeconds < 90, `${idleSeconds}`);
 });
 
 test("the keep-alive timeout closes a connection only after its pending request has been answered", async (t) => {

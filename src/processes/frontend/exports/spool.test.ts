@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { after, test } from "node:test";
+import { fullTest } from "../../../lib/depth.test-support.ts";
 import { sendRaw, startWorldForTest, until } from "../test-support/fake-world.test-support.ts";
 import { spool } from "./spool.ts";
 
@@ -84,6 +85,15 @@ test("an export's temporary file is unlinked at once, and is closed whether the 
   }
   await assert.rejects(spool(failing()), /the source/);
   assert.equal(countOpenSpoolFiles(), 0);
+});
+
+fullTest("an export's temporary file may have 1 GiB, and no byte more", async () => {
+  const gibibyte = Array<string>(1024).fill("x".repeat(1024 ** 2));
+  const fitting = await spool(Readable.from(gibibyte));
+  assert.ok("bytes" in fitting);
+  await once(fitting.content.destroy(), "close");
+  assert.equal(fitting.bytes, 1024 ** 3);
+  assert.partialDeepStrictEqual(await spool(Readable.from([...gibibyte, "x"])), { status: 422 });
 });
 
 test("an export's temporary file is closed when the client disconnects", { skip }, async (t) => {
