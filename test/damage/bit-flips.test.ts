@@ -199,6 +199,7 @@ test("no flip escapes that SQLite or a row's encoding would overlook", (t) => {
     { tree: "(header)", offset: 18, bit: 0 },
     { tree: "(free list)", offset: firstFreeLeaf, bit: 7 },
     { tree: "orders", offset: bytes.indexOf("buysingle") + 4, bit: 1 },
+    { tree: "journal", offset: bytes.indexOf('order":0,"digest"') + 2, bit: 2 },
     { tree: "webhook_progress", offset: bytes.lastIndexOf("isHeldUp"), bit: 1 },
   ]);
 });

@@ -52,6 +52,10 @@ export const checkDerivedTables: Check = (database, bounds, pace) => {
       return problem;
     });
     return missing ?? tables.map((table) => table.findSurplus(bounds.position)).find(Boolean);
+  } catch (error) {
+    // Only the model is written. It refuses a row that has lost a field, even if the hash takes that field as 0.
+    if (!(error instanceof Database.SqliteError && error.code.startsWith("SQLITE_CONSTRAINT"))) throw error;
+    return `a row of the journal is malformed (${error.message})`;
   } finally {
     model.close();
   }
