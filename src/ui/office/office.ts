@@ -153,17 +153,15 @@ export interface PagedRows<Row> {
   readonly next: string | number | undefined;
 }
 
-const listRequestsMax = 20;
-
 /**
- * Loads pages of a list until it has `wanted` rows or the list ends. One request may not suffice, because the API can
- * return a short page even if more rows follow. `pathOf` builds each request's path from the previous page's `next`
- * cursor.
+ * Loads pages of a list until it has `wanted` rows, the list ends, or `requestsMax` is reached. The API can return a
+ * short page even if more rows follow. `pathOf` builds each request's path from the previous page's `next` cursor.
  */
 export function useApiList<Row>(
   pathOf: (next?: string | number) => string,
   wanted: number,
   everyMs?: number,
+  requestsMax = 20,
 ): LoadState<PagedRows<Row>> {
   const { request } = useOffice();
   const load = async (): Promise<PagedRows<Row>> => {
@@ -172,7 +170,7 @@ export function useApiList<Row>(
       if (path === "") return { rows, next: undefined }; // The caller has nothing to ask for.
       const { data, next } = await request<readonly Row[]>("GET", path);
       rows.push(...data);
-      if (next === undefined || rows.length >= wanted || requests === listRequestsMax) return { rows, next };
+      if (next === undefined || rows.length >= wanted || requests === requestsMax) return { rows, next };
       path = pathOf(next);
     }
   };

@@ -28,6 +28,8 @@ const usePurchasesInNeed = (
       }),
     rowsPerPage,
     everyMs,
+    // An unfinished search must not look as if nothing were due.
+    Number.POSITIVE_INFINITY,
   );
 
 export function UnsettledScreen(): JSX.Element {
@@ -43,11 +45,7 @@ export function UnsettledScreen(): JSX.Element {
               <DataTable
                 label="Unsettled money"
                 rows={rows}
-                empty={
-                  next === undefined
-                    ? "No refund is due, and no problem is known."
-                    : "None was found so far. The next page searches older orders."
-                }
+                empty="No refund is due, and no problem is known."
                 columns={[
                   ["Orders", ({ orders }) => orderLinks(orders)],
                   ["Customer", ({ customer }) => customerLink(customer)],
@@ -95,7 +93,7 @@ export function UnsettledWarning(
   return (
     <WhenLoaded loaded={usePurchasesInNeed(filter)}>
       {({ rows, next }) =>
-        (rows.length > 0 || next !== undefined) && (
+        rows.length > 0 && (
           <div class="card stack unsettled" role="alert">
             <strong>Settle the money first. The buyer's name and the payments' ids are erased too.</strong>
             {rows.map((purchase) => (

@@ -5,8 +5,6 @@ import { type Reply, type Scope, useOffice, withQuery } from "./office.ts";
 
 /** The pause after a search, as a multiple of its duration, and at most. */
 const pause = { factor: 20, msMax: 60_000 } as const;
-/** A page of a list can be empty although older rows follow. */
-const pagesMax = 20;
 
 /**
  * Whether a list has a row. It is read again after a change or a navigation. Finding no row can mean a long search, so
@@ -22,10 +20,11 @@ function useHasRow(
   const { data: hasRow = false, reload } = useAsyncData("", async () => {
     last.current = { ...last.current, at: Date.now(), place, changes };
     if (!may(...scopes)) return false;
-    for (let pages = 1, path = pathOf(undefined); ; pages++) {
+    // A page can be empty although rows follow, for example while a replica reviews old refunds after its start.
+    for (let path = pathOf(undefined); ; ) {
       const { data, next } = await request<readonly unknown[]>("GET", path);
       last.current.pauseMs = Math.min(pause.factor * (Date.now() - last.current.at), pause.msMax);
-      if (data.length > 0 || next === undefined || pages === pagesMax) return data.length > 0;
+      if (data.length > 0 || next === undefined) return data.length > 0;
       path = pathOf(next);
     }
   });

@@ -751,12 +751,19 @@ test("staff who make card refunds find each under Unsettled", { skip: skipWithou
     const headers = { authorization: `Bearer ${secret}` };
     assert.equal((await page.request.post(`${market.url}/api/-/${path}`, { data, headers })).status(), 200);
   }
+  // After its start, a replica of an old shop returns empty pages until it has reviewed the old refunds.
+  await page.route(/\/purchases\?/, (route) => {
+    const before = Number(new URL(route.request().url()).searchParams.get("before") ?? 1_025);
+    return before > 1_000 ? route.fulfill({ json: { data: [], next: `${before - 1}` } }) : route.continue();
+  });
   await page.goto(`${market.url}/office#/unsettled`);
   await page.getByLabel("Your key").fill(secret);
   await page.keyboard.press("Enter");
   await page
     .getByRole("row", { name: /^#0 ada .*\d:\d\d.* should total €10\.00\. Refund what is missing/ })
     .waitFor();
+  await page.getByTitle("Work waits here").filter({ hasText: "Unsettled" }).waitFor();
+  await page.unrouteAll();
   await page.getByRole("link", { name: "#0" }).click();
   await page.getByRole("button", { name: "Mark as refunded" }).click();
   await page.getByRole("dialog").getByText("payment “pi_1”").waitFor();
