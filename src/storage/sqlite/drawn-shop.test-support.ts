@@ -10,12 +10,14 @@ import {
   schema,
 } from "../../app/schema.ts";
 import { integerBetween, seededRandom } from "../../lib/random.ts";
-import { position } from "../../lib/units.ts";
+import { itemId, position } from "../../lib/units.ts";
 import type { RowChanges } from "../../market/state/state.ts";
 import { StoredRowCache } from "../../market/state/stored-rows.ts";
 
 const hourMs = 3_600_000;
 export const itemNames = ["Cup", "Pot", "Tea", "Set", "Rare"];
+/** One more item, which only the first order buys. */
+export const soldOnceItem = itemId(itemNames.length + 1);
 
 export function drawnShop(seed: number) {
   const [random, market, stored] = [seededRandom(seed), emptyMarket(), new StoredRowCache(schema)];
@@ -114,6 +116,8 @@ export function drawnShop(seed: number) {
       send({ kind: "place", side: "buy", ...basket(), ...(below(9) === 0 ? { unpaid: true } : payment()) });
     else if (action < 32) checkOut();
     else if (action < 88) changeOrder();
+    else if (action < 90)
+      send({ kind: "edit-item", item: item("Tea"), terms: { requiresShipping: below(2) === 0 } });
     else if (action < 95)
       send({
         kind: "edit-item",
@@ -124,7 +128,11 @@ export function drawnShop(seed: number) {
     else if (market.position < 2 ** 50) restore();
   }
 
-  const items = itemNames.map((name) => ({ name, priceMinor: 100, quantity: name === "Set" ? 0 : 90_000 }));
+  const items = [...itemNames, "Once"].map((name) => ({
+    name,
+    priceMinor: 100,
+    quantity: name === "Set" ? 0 : 90_000,
+  }));
   const definition = { name: "stocks", resource: "stocks", currency: "USD", sides: ["buy"], items };
   send({ kind: "found", rules: latestRules, definition });
   send({ kind: "edit-item", item: item("Pot"), terms: { requiresShipping: true } });
@@ -133,11 +141,15 @@ export function drawnShop(seed: number) {
     item: item("Set"),
     uses: ["Cup", "Tea"].map((name) => ({ item: item(name), units: 1 })),
   });
+  send({ kind: "place", side: "buy", shape: "single", lines: [named("Once", 1)] });
+  // No step changes that order.
+  purchases.clear();
 
   let drawnCount = 0;
   return {
     below,
     pick,
+    send,
     /** Returns the entries of some more steps. */
     draw(steps: number): readonly RowChanges[] {
       for (let i = 0; i < steps; i++) step();

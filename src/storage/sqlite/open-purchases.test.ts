@@ -26,7 +26,10 @@ function openOrdersReader(database: Database.Database): () => Promise<readonly n
     );
 }
 
-/** Judges every purchase. `must` has the unsettled orders of those that need staff, and `may` all that may be found. */
+/**
+ * Judges every purchase. `must` has the unsettled orders of those that need staff, or the first order of one that merely
+ * shares a payment with an order that is not erased. `may` has all that may be found.
+ */
 function scan(orders: readonly OrderState[]) {
   const firstOf = new Map<number, number>();
   for (const { order } of orders)
@@ -49,14 +52,17 @@ function scan(orders: readonly OrderState[]) {
           ),
         ),
     );
-    if (isNeeded) must.push(...states.filter(isUnsettled).map(({ order }) => order.number));
+    const unsettled = states.filter(isUnsettled);
+    const isShared = sharers.some((other) => currentReference(other));
+    const required = unsettled.length === 0 && isShared ? states.slice(0, 1) : unsettled;
+    if (isNeeded) must.push(...required.map(({ order }) => order.number));
     if (isNeeded || isNeededIfBlocked) may.push(...states.map(({ order }) => order.number));
   }
   return { must, may };
 }
 
 test("after each few changes, the store finds the purchases that a scan finds to need staff, and no others", async (t) => {
-  let [droppedCount, wokenCount] = [0, 0];
+  let [droppedCount, wokenCount, sharingCount] = [0, 0, 0];
   for (let seed = testSeed; seed < testSeed + byDepth(2, 60); seed++) {
     const [shop, model, database] = [drawnShop(seed), openMemoryStore(), createMemoryDatabase()];
     t.after(() => database.close());
@@ -77,6 +83,7 @@ test("after each few changes, the store finds the purchases that a scan finds to
         { missed: [], needless: [] },
         `BAZAAR_TEST_SEED=${seed}, round ${round}`,
       );
+      sharingCount += orders.filter((each) => !isUnsettled(each) && must.includes(each.order.number)).length;
       wokenCount += dropped.filter((number) => found.includes(number)).length;
       dropped = orders
         .filter(isUnsettled)
@@ -85,20 +92,32 @@ test("after each few changes, the store finds the purchases that a scan finds to
       droppedCount += dropped.length;
     }
   }
-  assert.ok(droppedCount > 0 && wokenCount > 0);
+  assert.ok(droppedCount > 0 && wokenCount > 0 && sharingCount > 0);
 });
 
 test("the cancelled orders and those with a debt equal a scan", async (t) => {
-  const [entries, model, database] = [
-    drawnShop(testSeed).draw(400),
-    openMemoryStore(),
-    createMemoryDatabase(),
-  ];
+  const [shop, model, database] = [drawnShop(testSeed), openMemoryStore(), createMemoryDatabase()];
+  // Chance rarely reverses a return's refund, which leaves a debt.
+  const entries = Array.from({ length: 4 }, () => {
+    const { orders } = shop.send({ kind: "place", side: "buy", shape: "single", lines: [named("Cup", 2)] });
+    const order = orders[0]?.number;
+    shop.send({ kind: "return-units", order, lines: [{ line: 0, quantity: 1 }], restock: true });
+    shop.send({ kind: "reverse-refund", order, refundId: 1 });
+    return shop.draw(100);
+  }).flat();
   t.after(() => database.close());
   entriesWriter(database)(entries);
   for (const rows of entries) model.append(logIndex(rows.counters.position), term(1), rows);
   const { byFilter } = prepareOrderQueries(database);
-  for (const condition of [{ status: "cancelled" }, { owed: true }] as const)
+  const alsoCancelled = new Set(
+    entries.flatMap(({ orders }) => orders.map(({ number }) => number)).filter((number) => number % 5 === 0),
+  );
+  for (const condition of [
+    { status: "cancelled" },
+    { status: "cancelled", alsoCancelled },
+    { owed: true },
+  ] as const) {
+    assert.notDeepEqual(await findAllOrders(model, { limit: 1_000, ...condition }), []);
     for (const more of [{}, { item: 1 }, { after: orderNumber(20), limit: 3 }]) {
       const filter = { limit: 1_000, ...condition, ...more };
       assert.deepEqual(
@@ -106,9 +125,10 @@ test("the cancelled orders and those with a debt equal a scan", async (t) => {
         await findAllOrders(model, filter),
       );
     }
+  }
 });
 
-test("a settled refund is read once, and again when an order that was erased meanwhile names its payment", async (t) => {
+test("a dropped purchase is read again only when another order names its payment, even one that was erased meanwhile", async (t) => {
   let statements = 0;
   const database = new Database(":memory:", { verbose: () => statements++ }).exec(allTablesSql);
   t.after(() => database.close());
@@ -147,6 +167,24 @@ test("a settled refund is read once, and again when an order that was erased mea
     { kind: "forget-customer", customer: "bob", orders: [100], changes: [] },
   );
   assert.deepEqual(await read(), [7]);
+
+  // Order 101 has no refund. It is dropped once the order that shared its payment is corrected.
+  send(buy("card"), buy("card"));
+  assert.deepEqual(await read(), [102, 101, 7]);
+  send({
+    kind: "set-payment",
+    order: 102,
+    purchase: [102],
+    sharers: [],
+    paid: "provider",
+    reference: "other",
+  });
+  assert.deepEqual(await read(), [7]);
+  send(
+    { ...buy("card"), customer: "cy" },
+    { kind: "forget-customer", customer: "cy", orders: [103], changes: [] },
+  );
+  assert.deepEqual(await read(), [101, 7]);
 
   database.exec("INSERT INTO copying VALUES (1, hex(zeroblob(16)))");
   await assert.rejects(read, { code: "unavailable" });

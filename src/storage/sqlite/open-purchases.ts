@@ -38,7 +38,7 @@ interface OrderChange {
   readonly number: number;
 }
 
-/** Both finders list the order numbers between `after` and `before`, newest first. */
+/** `ofReference` and `withMoneyChange` list the order numbers between `after` and `before`, newest first. */
 export function openPurchaseFinder(
   database: Database.Database,
   read: (number: number) => OrderState | undefined,
@@ -46,7 +46,7 @@ export function openPurchaseFinder(
   withMoneyChange: (after: number, before: number) => Iterable<number>,
 ) {
   const changesAfter = database.prepare<OrderChange, OrderChange>(changedOrdersSql);
-  /** Ascending, once the first candidates are loaded. */
+  /** Order numbers, ascending. While `loadStep` is still collecting them, they descend. */
   const candidates: number[] = [];
   /** The first orders of the purchases that have shared a payment. */
   const sharing = new Set<number>();
@@ -65,7 +65,7 @@ export function openPurchaseFinder(
 
   function addPurchase(number: number): void {
     for (const state of gatherPurchase(number as OrderNumber, read).states)
-      if (isUnsettled(state)) add(state.order.number);
+      if (isUnsettled(state) || sharing.has(state.order.number)) add(state.order.number);
   }
 
   const scanPayments = sharedPaymentFinder(database, read, ofReference, {

@@ -78,7 +78,8 @@ export function sharedPaymentFinder(
   }
 
   return () => {
-    // Erased references come first, because only its text finds a placed order.
+    // Payment events come first. An erased order has only a digest there, by which no other order can be looked up.
+    // Once that digest is in the filter, an order that still has the reference's text finds both.
     const events = nextEvents.all(...lastEvent);
     for (const [position, number, digest] of events) {
       if (digest !== null) examine(number, digest);
