@@ -46,8 +46,10 @@ export interface ChangesPage {
   /** The encoded rows: their count, followed by each row in the schema's `changeRow` encoding. */
   readonly rows: Uint8Array;
   /**
-   * The page has all matching changes up to this position. Pass it as `after` to get the next page. With `newestFirst`,
-   * the page has those down to this position, which is `after` on the last page.
+   * The page has all matching changes up to this position. Pass it as `after` to get the next page.
+   *
+   * With `newestFirst`, it is the lowest position that was read, so pass `next - 1` as `through` to get the next page.
+   * On the last page, it equals the filter's `after`.
    */
   readonly next: Position;
 }

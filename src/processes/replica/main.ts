@@ -263,6 +263,7 @@ async function openStore(
       else host.fatal(error);
     },
     onFull,
+    warn: (message) => host.emit({ kind: "warning", message }),
     checkpointPages: Math.min(max, Math.max(min, Math.floor(config.segmentBytes / bytes))),
   }).catch(async (error: unknown) => {
     if (!(error instanceof StoreDamage)) throw error;

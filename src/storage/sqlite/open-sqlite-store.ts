@@ -44,6 +44,7 @@ export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "p
   readonly checkpointPages?: number;
   /** The delay in milliseconds between retries of a write on a full disk. The default is 250. */
   readonly retryMs?: number;
+  readonly warn?: (message: string) => void;
 }
 
 export interface LoadedStore {
@@ -101,7 +102,7 @@ async function openUnlessDamaged(
 }
 
 async function openAndLoadDatabase(options: SqliteStoreOptions, lock: DirectoryLock): Promise<LoadedStore> {
-  const { dir, identity, create, onFull, checkpointPages = 4_096, retryMs = 250, pagesMax } = options;
+  const { dir, identity, create, onFull, warn, checkpointPages = 4_096, retryMs = 250, pagesMax } = options;
   const file = storeFile(dir);
   let store: SqliteStore | undefined;
   let reader: ReadThread | undefined;
@@ -112,7 +113,7 @@ async function openAndLoadDatabase(options: SqliteStoreOptions, lock: DirectoryL
   };
   const writer = startWriterThread(
     { file, identity, create, checkpointPages, retryMs, pagesMax },
-    { failed, full: (full) => (store === undefined ? onFull?.(full) : store.setFull(full)) },
+    { failed, warn, full: (full) => (store === undefined ? onFull?.(full) : store.setFull(full)) },
   );
   try {
     const extent = await writer.call("open");

@@ -17,6 +17,7 @@ import { orderFinder } from "./indexes/order-finder.ts";
 import { paymentFinder, uniteDescending } from "./indexes/payment-index.ts";
 import { negativeRefundFinder } from "./indexes/refund-finder.ts";
 import { openPurchaseFinder } from "./open-purchases.ts";
+import { usedItemFinder } from "./search/change-index.ts";
 import { searchFinder } from "./search/search-finder.ts";
 import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "./tables/columns.ts";
 import { orderChangesSelector } from "./tables/order-changes.ts";
@@ -79,6 +80,7 @@ export function prepareOrderQueries(
   const { cancelled, ofLaterReference, withMoneyChange } = paymentFinder(database);
   const finder = orderFinder(database);
   const { ofSearch, ofUsedItem } = searchFinder(database);
+  const ofUse = usedItemFinder(database, ofUsedItem);
   const ofFulfillment = fulfillmentFinder(database);
   const rangesOf = periodRangeFinder(database);
   const selectChanges = orderChangesSelector(database);
@@ -106,6 +108,7 @@ export function prepareOrderQueries(
   const conditionLists = ({
     item,
     uses,
+    shippingMissed,
     search,
     customer,
     reference,
@@ -125,7 +128,7 @@ export function prepareOrderQueries(
     // each one is cheaper than scanning the index.
     if (found.length === 0) {
       if (search !== undefined) found.push((before) => ofSearch(search, after, before));
-      if (uses !== undefined) found.push((before) => ofUsedItem(uses, after, before));
+      if (uses !== undefined) found.push((before) => ofUse(uses, shippingMissed === true, after, before));
       if (owed) found.push((before) => withReversal(after, before));
       if (status === "cancelled") {
         const buffered = [...alsoCancelled].filter((number) => number > after).sort((a, b) => b - a);

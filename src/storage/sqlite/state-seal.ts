@@ -30,6 +30,7 @@ const frameTables = [
 const frameQueries: Readonly<Record<string, string>> = Object.fromEntries([
   ["format", "PRAGMA user_version"],
   ...frameTables.map((table) => [table, `SELECT * FROM "${table}"`]),
+  // The index `change` is left out, because release 1.0 must compute the same seal.
   ...["order", "answer", "journal"].map((index) => [
     `${index}_runs`,
     `SELECT * FROM ${index}_runs WHERE live`,

@@ -48,6 +48,7 @@ export interface ThreadEvents {
    */
   readonly failed: (failure: OperatingFailure) => void;
   readonly full?: (full: boolean) => void;
+  readonly warn?: ((message: string) => void) | undefined;
 }
 
 type CallableFunctions<Calls> = Readonly<Record<keyof Calls, (...args: never[]) => unknown>>;
@@ -112,6 +113,9 @@ export class StoreThread<Calls extends CallableFunctions<Calls>> {
         return;
       case "full":
         this.#events.full?.(report.full);
+        return;
+      case "warning":
+        this.#events.warn?.(report.message);
         return;
       case "failed": {
         const { damage, code, message } = report;

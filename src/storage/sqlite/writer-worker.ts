@@ -7,7 +7,7 @@
  */
 
 import { parentPort, workerData } from "node:worker_threads";
-import type Database from "better-sqlite3";
+import Database from "better-sqlite3";
 import { schema } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { DecodeError } from "../../lib/bytes.ts";
@@ -77,6 +77,7 @@ let stateCopyWriter: CopyWriter;
 let revenue: RevenueWriter;
 let search: SearchWriter;
 let changeIndex: ChangeIndexWriter;
+let isChangeIndexStopped = false;
 let saleUntilMs = 0;
 let catchUpTimer: NodeJS.Timeout | undefined;
 let truncationTimer: NodeJS.Timeout | undefined;
@@ -129,12 +130,21 @@ const allCalls = {
   ...writerCalls,
   catchUp(): void {
     const lagging = firstLagging();
-    if (lagging !== undefined) present(database, "an open file").transaction(lagging.step).immediate();
+    try {
+      if (lagging !== undefined) present(database, "an open file").transaction(lagging.step).immediate();
+    } catch (error) {
+      if (lagging !== changeIndex || error instanceof Database.SqliteError) throw error;
+      // A bug would stop every replica at the same row. Reads work without this index, and a scrub finds a damaged row.
+      isChangeIndexStopped = true;
+      const message = `stopped indexing changes until its next start, so some reads will get slower (${String(error)})`;
+      sendReport({ kind: "warning", message });
+    }
     scheduleCatchUp();
   },
 };
 
-const firstLagging = () => [revenue, search, changeIndex].find(({ isBehind }) => isBehind);
+const firstLagging = () =>
+  [revenue, search, ...(isChangeIndexStopped ? [] : [changeIndex])].find(({ isBehind }) => isBehind);
 
 /**
  * Schedules one step of updating the revenue sums or an index, if one of them lags behind the stored orders. The

@@ -7,7 +7,7 @@ import { fulfillmentStateOf, unitsByLine } from "../../market/changes/order-unit
 import { currentMetadata, currentTracking } from "../../market/changes/shown-order.ts";
 import { currentDigest, currentReference, referenceDigest } from "../../market/money/order-payment.ts";
 import { isUnsettled, owedAmount } from "../../market/money/purchase.ts";
-import { linePartsOf } from "../../market/tables/order-line.ts";
+import { linePartsOf, type OrderLine } from "../../market/tables/order-line.ts";
 import type { OrderHistory, OrderRow, OrderState } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { foldForSearch, searchPattern } from "../../market/values/search-text.ts";
@@ -76,19 +76,23 @@ function matchesSearch(history: OrderHistory, { text, items }: NonNullable<Order
   );
 }
 
-/**
- * Whether the buyer still has units of this item that were sold without requiring shipping. Cancelled and returned
- * units do not count. For a bundle, this checks its components, and its own stock if it has any.
- */
+/** The items that a line sold without requiring shipping. A bundle counts if its own stock or a component does. */
+export function itemsSoldWithoutShipping(
+  { details }: OrderRow,
+  line: OrderLine,
+  i: number,
+): readonly number[] {
+  const committed = details?.shipping?.find((each) => each.line === i)?.items ?? [];
+  const parts = linePartsOf([line]).filter(({ id, isUnstocked }) => !isUnstocked && !committed.includes(id));
+  return parts.length === 0 ? [] : [line.id, ...parts.map(({ id }) => id)];
+}
+
+/** Whether the buyer still has such units of this item. Cancelled and returned units do not count. */
 function hasUnitsSoldWithoutShipping(history: OrderHistory, item: number): boolean {
   const { order, cancellation } = history;
   if (order.side === "sell" || cancellation !== undefined) return false;
   const isKept = unitsByLine(history).map((units) => units.unfulfilled.length + units.fulfilled.length > 0);
-  return order.lines.some((line, i) => {
-    const committed = order.details?.shipping?.find((each) => each.line === i)?.items ?? [];
-    const parts = linePartsOf([line]).filter(({ id }) => line.id === item || id === item);
-    return isKept[i] && parts.some(({ id, isUnstocked }) => !isUnstocked && !committed.includes(id));
-  });
+  return order.lines.some((line, i) => isKept[i] && itemsSoldWithoutShipping(order, line, i).includes(item));
 }
 
 /**

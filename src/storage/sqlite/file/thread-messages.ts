@@ -23,6 +23,7 @@ export type ThreadReport =
   | { readonly kind: "rejected"; readonly id: number; readonly code: FailureCode; readonly message: string }
   /** The disk has become full, or has space again. The thread retries the current call by itself. */
   | { readonly kind: "full"; readonly full: boolean }
+  | { readonly kind: "warning"; readonly message: string }
   | {
       readonly kind: "failed";
       readonly code: FailureCode;

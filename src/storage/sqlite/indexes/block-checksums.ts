@@ -23,9 +23,14 @@ export const blockChecksum = (entries: Uint8Array): number => crc32(entries);
 const isDamaged = ({ entries, checksum }: StoredBlock): boolean =>
   checksum !== null && checksum !== blockChecksum(entries);
 
-/** The error that SQLite throws for its own damaged indexes. The store then treats the file as damaged. */
+const damageCode = "SQLITE_CORRUPT_INDEX";
+
+/** The error that SQLite throws for its own damaged indexes. Unless it is caught, the store treats the file as damaged. */
 export const blockDamage = (problem: string): Error =>
-  new Database.SqliteError(`an index block ${problem}`, "SQLITE_CORRUPT_INDEX");
+  new Database.SqliteError(`an index block ${problem}`, damageCode);
+
+export const isBlockDamage = (error: unknown): boolean =>
+  error instanceof Database.SqliteError && error.code === damageCode;
 
 /** Returns the block's entries. Throws `blockDamage` if they do not match its checksum. */
 export function verifiedEntries(block: StoredBlock): Uint8Array {

@@ -7,7 +7,8 @@ import { changeSourcesReader } from "../tables/change-sources.ts";
 import { type Check, rowsPerTransaction } from "./check.ts";
 
 export const checkChangeIndex: Check = (database, _, pace) => {
-  const mark = database.prepare(`SELECT ${changeMarkSql}`).pluck().get() as number;
+  const selectMark = database.prepare<[], number>(`SELECT ${changeMarkSql}`).pluck();
+  let mark = selectMark.get() ?? 0;
   const [live, search] = [liveRunsReader(database, "change"), runSearcher(database, "change")];
   const stretchAt = database.prepare<[number], Stretch>(
     "SELECT * FROM change_hours WHERE first <= +? ORDER BY first DESC LIMIT 1",
@@ -15,6 +16,8 @@ export const checkChangeIndex: Check = (database, _, pace) => {
   const sources = changeSourcesReader(database);
   let [checked, previousFirst] = [0, 0];
   const checkRange = database.transaction((): string | undefined => {
+    // The writer may have emptied the index meanwhile.
+    mark = Math.max(checked, Math.min(mark, selectMark.get() ?? 0));
     const runs = live();
     let count = 0;
     for (const row of mergeByPosition(schema, sources.within([checked, mark]))) {

@@ -72,6 +72,7 @@ const impossibleRows: readonly (readonly [problem: string, from: string])[] = [
   ["change_hours is ahead of change_mark", `change_hours WHERE max(first, last) > ${changeMarkSql}`],
   ["change_runs is ahead of change_mark", `change_runs WHERE live AND next - 1 > ${changeMarkSql}`],
   // No seal covers these runs. A merge takes the runs of one level, which must therefore be neighbors.
+  // `first >> 31` is a run's span (merge-runs.ts). Each span has its own levels.
   [
     "the levels of change_runs do not descend",
     "change_runs AS a, change_runs AS b WHERE a.live AND b.live AND a.first >> 31 = b.first >> 31 AND a.first < b.first AND a.level < b.level",

@@ -6,24 +6,26 @@ import { testSeed } from "../../../../scripts/test-seed.ts";
 import { schema } from "../../../app/schema.ts";
 import { ByteReader } from "../../../lib/bytes.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
-import { itemId, logIndex, position, term } from "../../../lib/units.ts";
+import { itemId, logIndex, orderNumber, position, term } from "../../../lib/units.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import type { ChangesFilter } from "../../../market/state/changes-page.ts";
 import type { RowChanges } from "../../../market/state/state.ts";
-import { findAllChanges } from "../../store/all-pages.test-support.ts";
+import { findAllChanges, findAllOrders } from "../../store/all-pages.test-support.ts";
 import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
-import { drawnShop, itemNames } from "../drawn-shop.test-support.ts";
+import { drawnShop, itemNames, soldOnceItem } from "../drawn-shop.test-support.ts";
 import { indexWriter } from "../indexes/index-writer.ts";
 import { runWriter } from "../indexes/run-writer.ts";
 import { ascendingRunSearcher, liveRunsReader } from "../indexes/sorted-runs.ts";
-import { prepareQueries } from "../queries.ts";
+import { prepareQueries, type ReaderQueries } from "../queries.ts";
 import { revenueWriter } from "../revenue/revenue-writer.ts";
 import { Scratch } from "../scratch.test-support.ts";
+import { checkChangeIndex } from "../scrub/check-change-index.ts";
+import { scrub } from "../scrub.ts";
 import { EntryGroup } from "../tables/entry-group.ts";
 import { allTablesSql } from "../tables/sql-schema.ts";
-import { createMemoryDatabase, entriesWriter } from "../write-entries.test-support.ts";
+import { createMemoryDatabase, entriesWriter, openSampleDatabase } from "../write-entries.test-support.ts";
 import { groupWriter } from "../write-group.ts";
 import { changeIndexWriter } from "./change-index.ts";
 
@@ -31,7 +33,21 @@ const scratch = new Scratch();
 beforeEach(() => scratch.begin());
 afterEach(() => scratch.end());
 
-type Reader = Pick<Store, "changes">;
+type Reader = Pick<Store, "changes" | "orders">;
+
+function withFile<T>(use: (database: Database.Database) => T): T {
+  const database = new Database(scratch.file);
+  try {
+    return use(database);
+  } finally {
+    database.close();
+  }
+}
+
+async function waitFor(isDone: () => boolean): Promise<void> {
+  for (const deadlineMs = performance.now() + 60_000; !isDone(); await setTimeout(10))
+    assert.ok(performance.now() < deadlineMs, `timed out: ${isDone}`);
+}
 
 function append<S extends Store>(store: S, entries: readonly RowChanges[]): S {
   for (const rows of entries) store.append(logIndex(rows.counters.position), term(1), rows);
@@ -50,6 +66,11 @@ async function readAllPages(reader: Reader, first: ChangesFilter): Promise<reado
   }
   return found;
 }
+
+const readerOf = (queries: ReaderQueries): Reader => ({
+  changes: async (filter) => queries.changes(filter),
+  orders: async (filter) => queries.orders(filter),
+});
 
 /** Selects from the whole feed. */
 function scan(feed: readonly ChangeRow[], filter: ChangesFilter): readonly ChangeRow[] {
@@ -81,6 +102,7 @@ async function assertEqualsScan(
 ): Promise<void> {
   const end = (await model.load()).state?.counters.position ?? assert.fail();
   const feed = await findAllChanges(model, { through: end, limit: 1_000_000 });
+  const orders = await findAllOrders(model, { limit: 1_000_000 });
   for (let i = 0; i < 12; i++) {
     const [item, since] = [itemId(1 + below(itemNames.length)), pick(feed).at + below(3) - 1];
     const until = since + pick([1, 45 * 60_000, 86_400_000]);
@@ -97,11 +119,24 @@ async function assertEqualsScan(
       scan(feed, filter),
       `${message}: ${JSON.stringify(filter)}`,
     );
+    if (i % 4 > 0) continue;
+    const number = () => orderNumber(pick(orders).order.number);
+    const uses = {
+      uses: item,
+      limit: pick([3, 1_000]),
+      ...pick([{}, { shippingMissed: true } as const]),
+      ...pick([{}, { after: number() }, { before: number() }]),
+    };
+    assert.deepEqual(
+      await findAllOrders(reader, uses),
+      await findAllOrders(model, uses),
+      `${message}: ${JSON.stringify(uses)}`,
+    );
   }
 }
 
-test("changes by item, by period and backward equal a scan of the feed, however far the index lags", async (t) => {
-  for (let seed = testSeed; seed < testSeed + byDepth(2, 40); seed++) {
+test("an item's orders, and changes by item, by period and backward equal a scan, however far the index lags", async (t) => {
+  for (let seed = testSeed; seed < testSeed + byDepth(2, 30, 60); seed++) {
     const [shop, model, database] = [drawnShop(seed), openMemoryStore(), createMemoryDatabase()];
     t.after(() => database.close());
     const write = groupWriter(database, indexWriter(database), revenueWriter(database));
@@ -113,19 +148,22 @@ test("changes by item, by period and backward equal a scan of the feed, however 
       append(model, entries);
       const index = changeIndexWriter(database, { lagMax: 0, stepMs: shop.pick([0, 0, 1_000]) });
       for (let steps = shop.below(60); steps > 0; steps--) database.transaction(index.step)();
-      const reader: Reader = { changes: async (filter) => queries.changes(filter) };
-      await assertEqualsScan(reader, model, shop, `BAZAAR_TEST_SEED=${seed}, round ${round}`);
+      await assertEqualsScan(readerOf(queries), model, shop, `BAZAAR_TEST_SEED=${seed}, round ${round}`);
     }
     assert.deepEqual(queries.digest().problems, []);
   }
 });
 
-test("an item's changes and a day's changes take as many statements after ten times the history", (t) => {
+test("an item's changes, its orders and a day's changes take as many statements after ten times the history", (t) => {
   let statements = 0;
   const database = new Database(":memory:", { verbose: () => statements++ }).exec(allTablesSql);
   t.after(() => database.close());
   database.exec("INSERT INTO market VALUES (1, 'a', 1, NULL)");
-  const [shop, write, { changes }] = [drawnShop(1), entriesWriter(database), prepareQueries(database)];
+  const [shop, write, { changes, orders }] = [
+    drawnShop(1),
+    entriesWriter(database),
+    prepareQueries(database),
+  ];
   const first = shop.draw(100);
   const since = first.flatMap(({ orders }) => orders)[0]?.at ?? assert.fail();
   const counts = [first, shop.draw(900)].map((entries) => {
@@ -133,12 +171,29 @@ test("an item's changes and a day's changes take as many statements after ten ti
     const whole = { after: position(0), through: entries.at(-1)?.counters.position ?? assert.fail() };
     const filters = [
       { since, until: since + 1, limit: 1_000 },
-      { item: itemId(99), limit: 1_000 },
-      { item: itemId(99), limit: 1_000, newestFirst: true },
+      { item: soldOnceItem, limit: 1_000 },
+      { item: soldOnceItem, limit: 1_000, newestFirst: true },
     ] as const;
-    return filters.map((filter) => {
+    const reads = [
+      ...filters.map((filter) => () => {
+        const { rows, next } = changes({ ...whole, ...filter });
+        assert.ok(new ByteReader(rows).varint() > 0);
+        assert.equal(next, "newestFirst" in filter ? 0 : whole.through);
+      }),
+      () =>
+        assert.partialDeepStrictEqual(orders({ uses: soldOnceItem, limit: 50 }), {
+          numbers: [0],
+          next: undefined,
+        }),
+      // Pots sell often, and have always required shipping.
+      () => {
+        const { numbers, next } = orders({ uses: 2, shippingMissed: true, limit: 50 });
+        assert.deepEqual([numbers, next], [[], undefined]);
+      },
+    ];
+    return reads.map((read) => {
       statements = 0;
-      assert.equal(changes({ ...whole, ...filter }).next, "newestFirst" in filter ? 0 : whole.through);
+      read();
       return statements;
     });
   });
@@ -148,21 +203,15 @@ test("an item's changes and a day's changes take as many statements after ten ti
 
 test("a store builds the index by itself for a file that lacks it, and for a copied state", async () => {
   const [shop, model] = [drawnShop(testSeed), openMemoryStore()];
-  const query = <T>(use: (database: Database.Database) => T): T => {
-    const database = new Database(scratch.file);
-    try {
-      return use(database);
-    } finally {
-      database.close();
-    }
-  };
+  const caughtUp = "SELECT 1 FROM change_mark, state WHERE change_mark.position >= state.position - 256";
+  const isCaughtUp = (): boolean => withFile((database) => database.prepare(caughtUp).get()) !== undefined;
   async function assertCatchesUp(store: Store): Promise<void> {
+    await assertEqualsScan(store, model, shop, "while the index lags");
+    assert.ok(!isCaughtUp(), "indexing begins with the first write");
     const entries = shop.draw(5);
     append(model, entries);
     await append(store, entries).flush();
-    await assertEqualsScan(store, model, shop, "while the index lags");
-    const caughtUp = "SELECT 1 FROM change_mark, state WHERE change_mark.position >= state.position - 256";
-    while (query((database) => database.prepare(caughtUp).get()) === undefined) await setTimeout(10);
+    await waitFor(isCaughtUp);
     await assertEqualsScan(store, model, shop, "with the index");
     assert.deepEqual((await store.digest()).problems, []);
   }
@@ -171,13 +220,48 @@ test("a store builds the index by itself for a file that lacks it, and for a cop
   await copyWholeSnapshot(await model.openSnapshot(), await store.beginCopy());
   await assertCatchesUp(store);
   await store.close();
-  query((database) => {
+  withFile((database) => {
     for (const table of ["runs", "blocks", "checksums", "hours", "mark"])
       database.exec(`DROP TABLE change_${table}`);
     for (const index of ["order_events_by_position", "payment_events_by_position", "negative_refunds"])
       database.exec(`DROP INDEX ${index}`);
   });
   await assertCatchesUp(await scratch.open());
+});
+
+test("a step that meets a damaged block builds the index anew, and a scrub under way reports nothing", async (t) => {
+  const [shop, model, database] = [drawnShop(testSeed), openMemoryStore(), createMemoryDatabase()];
+  t.after(() => database.close());
+  const [write, queries] = [entriesWriter(database), prepareQueries(database)];
+  const entries = shop.draw(100);
+  append(model, entries);
+  // The eighth run begins a merge, which reads the blocks.
+  write(entries.slice(0, 10));
+  database.exec("UPDATE change_checksums SET checksum = checksum + 1");
+  assert.notDeepEqual(queries.digest().problems, []);
+  for (const rows of entries.slice(10)) write([rows]);
+  assert.deepEqual(queries.digest().problems, []);
+  assert.ok(database.prepare("SELECT 1 FROM change_mark JOIN state USING (position)").get());
+  await assertEqualsScan(readerOf(queries), model, shop, `BAZAAR_TEST_SEED=${testSeed}`);
+
+  const empty = (): void => void database.exec("DELETE FROM change_mark; DELETE FROM change_hours");
+  assert.equal(checkChangeIndex(database, undefined as never, empty), undefined);
+});
+
+test("a store that cannot index a row warns and keeps writing, and leaves the verdict to a scrub", async () => {
+  const shop = drawnShop(testSeed);
+  const database = openSampleDatabase(scratch.file);
+  entriesWriter(database)(shop.draw(300));
+  for (const table of ["runs", "blocks", "hours", "mark"]) database.exec(`DELETE FROM change_${table}`);
+  database.exec("UPDATE orders SET lines = '[' WHERE number = 0").close();
+  const warnings: string[] = [];
+  const store = await scratch.open({ warn: (message) => warnings.push(message) });
+  await append(store, shop.draw(5)).flush();
+  await waitFor(() => warnings.length + scratch.failures.length > 0);
+  await append(store, shop.draw(5)).flush();
+  assert.deepEqual(scratch.failures, []);
+  assert.match(warnings.join("\n"), /^stopped indexing changes .*$/);
+  assert.notDeepEqual(withFile(scrub).problems, []);
 });
 
 test("an ascending search finds a hash's numbers across blocks and runs", (t) => {

@@ -1,7 +1,8 @@
 /**
  * Finds the changes of an item or of a period. The index has no personal data, so erasures leave it alone.
  *
- * - The sorted runs `change` list the positions at which each item's stock or price has changed.
+ * - The sorted runs `change` list the positions at which each item's stock or price has changed, and those of the
+ *   orders that took its units.
  * - `change_hours` has a row for each stretch of consecutive changes whose times lie in the same hour. It assumes
  *   nothing about clocks: a wrong time only begins another stretch.
  * - `change_mark` is the position up to which both are complete. Readers scan the changes after it.
@@ -9,12 +10,17 @@
  * No order waits for this index. The writer thread builds it from stored rows, in short steps between its transactions.
  * So an older file, a restored backup and a copied state need no migration of their own: their mark is merely low.
  */
-import Database from "better-sqlite3";
-import { schema } from "../../../app/schema.ts";
+import type Database from "better-sqlite3";
+import { type JournalChange, schema } from "../../../app/schema.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { type ChangesFilter, mergeByPosition } from "../../../market/state/changes-page.ts";
-import { toReadFailure } from "../file/file-failure.ts";
+import { linePartsOf } from "../../../market/tables/order-line.ts";
+import type { OrderRow } from "../../../market/tables/rows.ts";
+import { itemsSoldWithoutShipping } from "../../store/order-matches.ts";
+import { isBlockDamage } from "../indexes/block-checksums.ts";
+import type { FindOrders } from "../indexes/order-finder.ts";
 import { hashOfItem } from "../indexes/order-hashes.ts";
+import { uniteDescending } from "../indexes/payment-index.ts";
 import { runWriter } from "../indexes/run-writer.ts";
 import { ascendingRunSearcher, liveRunsReader, runSearcher } from "../indexes/sorted-runs.ts";
 import { changeSourcesReader, type PositionRange } from "../tables/change-sources.ts";
@@ -24,12 +30,21 @@ export const changeMarkSql = "ifnull((SELECT position FROM change_mark), 0)";
 export const hourOf = (at: number): number => Math.floor(at / 3_600_000);
 
 const hashOfPrice = (item: number): number => hashOfItem(-item);
+const hashOfUse = (item: number, shippingMissed: boolean): number =>
+  hashOfItem(item + (shippingMissed ? 2 ** 33 : 2 ** 32));
+
+const hashesOfOrder = (order: OrderRow): readonly number[] =>
+  order.lines.flatMap((line, i) => {
+    const missed = itemsSoldWithoutShipping(order, line, i);
+    return linePartsOf([line]).map(({ id }) => hashOfUse(id, missed.includes(id)));
+  });
 
 /** The hashes under which a row is indexed. A change of an item's price is also listed with those of its stock. */
 export function hashesOfRow({ changes }: ChangeRow): readonly number[] {
-  return changes.flatMap((change) => {
+  return (changes as readonly JournalChange[]).flatMap((change) => {
     const repriced = schema.kindOfChange(change).repricedItem?.(change);
     const hashes = schema.movements(change).map(({ id }) => hashOfItem(id));
+    if (change.kind === "order-placed") return [...hashes, ...hashesOfOrder(change.order)];
     return repriced === undefined ? hashes : [...hashes, hashOfItem(repriced), hashOfPrice(repriced)];
   });
 }
@@ -44,11 +59,11 @@ export interface Stretch {
 export interface ChangeIndexWriter {
   /** Whether `step` should be called. */
   readonly isBehind: boolean;
-  /** Indexes the next changes. Call it in a transaction. */
+  /** Indexes the next changes. Call it in a transaction. If it meets a damaged block, it empties the index. */
   step(): void;
 }
 
-/** `lagMax` is how many positions may stay unindexed. A step ends with the first change after `stepMs`. */
+/** Indexing begins once more than `lagMax` positions wait. A step works for about `stepMs`, and indexes at least one. */
 export function changeIndexWriter(
   database: Database.Database,
   { lagMax, stepMs } = { lagMax: 256, stepMs: 25 },
@@ -63,7 +78,7 @@ export function changeIndexWriter(
   const putStretch = database.prepare<Stretch>("REPLACE INTO change_hours VALUES ($first, $last, $hour)");
   const setMark = database.prepare("REPLACE INTO change_mark VALUES (1, ?)");
   const sources = changeSourcesReader(database);
-  const runs = runWriter(database, "change");
+  let runs = runWriter(database, "change");
 
   /** Returns the new mark. */
   function index(range: PositionRange): number {
@@ -92,8 +107,10 @@ export function changeIndexWriter(
       try {
         if (range !== undefined) setMark.run(index(range));
       } catch (error) {
-        // SQLite's own errors may mean that the disk is full.
-        throw error instanceof Database.SqliteError ? error : toReadFailure(database.name, error, false);
+        if (!isBlockDamage(error)) throw error;
+        for (const table of ["runs", "blocks", "checksums", "hours", "mark"])
+          database.exec(`DELETE FROM change_${table}`);
+        runs = runWriter(database, "change");
       }
     },
   };
@@ -143,5 +160,31 @@ export function changeRangeFinder(
     if (newestFirst) yield [mark, through];
     yield* indexed(filter, [after, mark]);
     if (!newestFirst) yield [mark, through];
+  };
+}
+
+/**
+ * Returns a function that lists the orders that may have taken units of an item, newest first. `scan` finds those that
+ * the index does not cover yet. Use the list within one transaction.
+ */
+export function usedItemFinder(database: Database.Database, scan: FindOrders<number>) {
+  const selectMark = database.prepare<[], number>(`SELECT ${changeMarkSql}`).pluck();
+  const orderBelow = database
+    .prepare<[number], number>("SELECT max(number) FROM orders WHERE number < +?")
+    .pluck();
+  const [live, search] = [liveRunsReader(database, "change"), runSearcher(database, "change")];
+  const { firstOrderAfter, positionFrom } = changeSourcesReader(database);
+  return function* (item: number, onlyMissed: boolean, after: number, before: number): Iterable<number> {
+    const mark = selectMark.get() ?? 0;
+    yield* scan(item, Math.max(after, firstOrderAfter(mark) - 1), before);
+    const positionOf = (number: number): number => positionFrom(number) ?? mark + 1;
+    const lists = (onlyMissed ? [true] : [true, false]).map((missed) =>
+      search(live(), hashOfUse(item, missed), positionOf(after + 1) - 1, positionOf(before)),
+    );
+    for (const position of uniteDescending(...lists)) {
+      // After a collision of hashes, the position may have no order.
+      const number = orderBelow.get(firstOrderAfter(position)) ?? after;
+      if (number > after) yield number;
+    }
   };
 }
