@@ -320,7 +320,7 @@ for (const when of ["before", "after"])
     };
     if (when === "after") await payLate();
     assert.equal((await make()).customer, "Ada");
-    assert.ok("next" in (await world.post("/customers/forget", { customer: "Ada" })).body.data);
+    assert.ok("next" in (await world.post("/customers/forget", { customer: "Ada", force: true })).body.data);
     if (when === "before") await payLate();
     assert.equal((await make()).customer, undefined);
     assert.doesNotMatch(JSON.stringify(await make()), /Ada|basket|Leeds/);
