@@ -62,7 +62,7 @@ const itemEdit = request(
     { name: "CodCo" },
   ),
 );
-const erasure = request("POST", "/customers/forget", fc.constant({ customer: "Ada" }));
+const erasure = request("POST", "/customers/forget", fc.constant({ customer: "Ada", force: true }));
 /** A number advances the clock by that many seconds. An ended hold leaves memory after `endedHoldTicks`. */
 const [expiry, eviction] = [fc.constant(702), fc.constant(702 + endedHoldTicks)];
 const end = fc.oneof(
