@@ -16,6 +16,7 @@ import { openMemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
 import { drawnShop, itemNames, soldOnceItem } from "../drawn-shop.test-support.ts";
 import { indexWriter } from "../indexes/index-writer.ts";
+import { hashOfItem } from "../indexes/order-hashes.ts";
 import { runWriter } from "../indexes/run-writer.ts";
 import { ascendingRunSearcher, liveRunsReader } from "../indexes/sorted-runs.ts";
 import { prepareQueries, type ReaderQueries } from "../queries.ts";
@@ -27,7 +28,7 @@ import { EntryGroup } from "../tables/entry-group.ts";
 import { allTablesSql } from "../tables/sql-schema.ts";
 import { createMemoryDatabase, entriesWriter, openSampleDatabase } from "../write-entries.test-support.ts";
 import { groupWriter } from "../write-group.ts";
-import { changeIndexWriter } from "./change-index.ts";
+import { changeIndexWriter, hashOfPrice, hashOfUse } from "./change-index.ts";
 
 const scratch = new Scratch();
 beforeEach(() => scratch.begin());
@@ -281,4 +282,14 @@ test("an ascending search finds a hash's numbers across blocks and runs", (t) =>
       [...hashes.keys()].filter((number) => hashes[number] === hash && number > after && number < before),
     );
   }
+});
+
+test("no two lists of the first 10,000 items share a hash, so a read skips no other item's changes", () => {
+  const hashes = Array.from({ length: 10_000 }, (_, i) => i + 1).flatMap((item) => [
+    hashOfItem(item),
+    hashOfPrice(item),
+    hashOfUse(item, false),
+    hashOfUse(item, true),
+  ]);
+  assert.equal(new Set(hashes).size, hashes.length);
 });

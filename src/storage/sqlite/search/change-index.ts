@@ -29,9 +29,10 @@ export const changeMarkSql = "ifnull((SELECT position FROM change_mark), 0)";
 
 export const hourOf = (at: number): number => Math.floor(at / 3_600_000);
 
-const hashOfPrice = (item: number): number => hashOfItem(-item);
-const hashOfUse = (item: number, shippingMissed: boolean): number =>
-  hashOfItem(item + (shippingMissed ? 2 ** 33 : 2 ** 32));
+/** Each list of an item has its own multiple of 2^32. Those change the top byte, which no item's id uses. */
+export const hashOfPrice = (item: number): number => hashOfItem(item + 3 * 2 ** 32);
+export const hashOfUse = (item: number, shippingMissed: boolean): number =>
+  hashOfItem(item + (shippingMissed ? 2 : 1) * 2 ** 32);
 
 const hashesOfOrder = (order: OrderRow): readonly number[] =>
   order.lines.flatMap((line, i) => {
