@@ -125,6 +125,11 @@ function longSale(evidence: Evidence): readonly string[] {
   return [markdownTable(["figure", "result"], rows), caption(evidence, ["long-sale"])];
 }
 
+const reads = (evidence: Evidence): readonly string[] => [
+  evidence("reads").output.join("\n"),
+  caption(evidence, ["reads"]),
+];
+
 /** Each part has printed a Markdown table with the same two lines of headings. */
 function aged(evidence: Evidence): readonly string[] {
   const lines = agedParts.flatMap((part, i) => evidence(part).output.slice(i === 0 ? 0 : 2));
@@ -183,6 +188,7 @@ export const blocksByPage: Readonly<
     "failover-phases": failoverPhases,
     "host-failover": hostFailover,
     "long-sale": longSale,
+    reads,
     aged,
   },
   "docs/internals/testing.md": { "test-runs": testRuns },
