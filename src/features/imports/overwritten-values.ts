@@ -4,14 +4,12 @@
  * and edits of other fields do not. The digest is part of the rules, and must never change.
  */
 
-import { hash128 } from "../../lib/hash128.ts";
+import { fnv1a } from "../../lib/fnv.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import type { ItemEdit } from "../items/edit-fields.ts";
 
 type EditedField = "name" | "title" | "topic" | "sku" | "priceMinor" | "terms" | "links";
 type EditedValues = { readonly [Field in EditedField]?: ItemRow[Field] | undefined };
-
-const encoder = new TextEncoder();
 
 function valuesOf<Name extends string>(
   edited: { readonly [Each in Name]?: unknown } = {},
@@ -28,5 +26,5 @@ export function digestOfOverwritten(item: EditedValues, edit: Omit<ItemEdit, "st
   if (edit.product !== undefined)
     values.push([product?.name, product?.options.map(({ name, value }) => [name, value])]);
   if (edit.uses !== undefined) values.push(uses.map(({ id, units }) => [id, units]));
-  return values.length === 0 ? undefined : hash128(encoder.encode(JSON.stringify(values)))[0];
+  return values.length === 0 ? undefined : fnv1a(JSON.stringify(values)) >>> 0;
 }
