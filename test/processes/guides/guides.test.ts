@@ -23,7 +23,7 @@ $ api GET /holds/$HOLD
 {"data": {… "status": "active", …}}
 $ cat note.txt >&2`;
   const mismatches = await runGuide(
-    `Save \`note.txt\`:\n\n${codeBlock("text", "Hello")}${codeBlock("operate/console", session)}`,
+    `Save \`note.txt\`:\n\n${codeBlock("text", "Hello")}${codeBlock("console", session)}`,
   );
   assert.equal(mismatches.length, 2, mismatches.join("\n"));
   assert.match(mismatches.join("\n"), /"status":"expired".*Hello/s);
@@ -33,5 +33,5 @@ test("the runner accepts an output only if the page shows all of it, apart from 
   for (const shown of ["a bc", "a…", "…b…", "a…b…c"]) assert(showsOutput(shown, "abc\n"), shown);
   for (const shown of ["", "ab", "b…", "…b", "ab…bc", "…c…b…", "a.c"])
     assert(!showsOutput(shown, "abc\n"), shown);
-  assert.throws(() => parseGuideSteps(codeBlock("operate/console", "$ date\n…")), /Show some of the output/);
+  assert.throws(() => parseGuideSteps(codeBlock("console", "$ date\n…")), /Show some of the output/);
 });

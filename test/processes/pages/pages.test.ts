@@ -153,6 +153,7 @@ test("the start page, the manual and its search, and the API reference pass acce
   for (const path of ["/", "/docs/reference/measurements.md"]) await check(path);
   assert.ok(await page.evaluate("document.images[0].naturalWidth > 0"));
   await page.getByText("Contents", { exact: true }).click();
+  await page.locator(".narrow summary", { hasText: "Build" }).click();
   await page.getByRole("navigation").getByRole("link", { name: "HTTP API" }).click();
   await page.getByRole("heading", { level: 1, name: "HTTP API" }).waitFor();
 
@@ -263,6 +264,8 @@ test("the API's reference lists every operation, and each of its examples succee
       dataOf(await call(`${market().url}/stocks/BoarCo`, { method: "PATCH", body: { product: "Boars" } }));
       await form.getByLabel("name", { exact: true }).fill("Boars");
     }
+    // This market's items have no skus, so the import asks whether the example's item is new.
+    if (name === "POST /stocks/import") await form.getByLabel("similar", { exact: true }).fill("new");
     if (name === "GET /live") await form.getByLabel("name", { exact: true }).fill("FishCo");
     if (name.includes("/sales/")) await form.getByLabel("name", { exact: true }).fill("drop");
     const [, collection] = /^\w+ (\S+)\/\{id\}/.exec(name) ?? [];

@@ -115,7 +115,9 @@ for (const page of lessonPages) {
 }
 
 test("after all lessons are done, the overview lists each one by its title with a check mark", async () => {
-  const shown = await terminal.run(readLessonPage("lessons.md").blocks.at(-1)?.lines[0]);
+  const shown = await terminal.run(
+    withCommand(present(readLessonPage("lessons.md").blocks.at(-1)?.lines[0], "the overview")),
+  );
   for (const page of lessonPages) {
     const line = shown.split("\n").find((each) => each.includes(page));
     assert.match(line ?? "", /^✓/, shown);

@@ -85,14 +85,21 @@ for (const system of dialectNames)
         ? startMarket(t, { words: ["--dialect", system] }, { awaitsLeader: false })
         : startAsPublished(t, system));
       assert.ok(market.supervisorOutput.includes(`client.mjs ${system} --url '${market.url}'\n`));
-      let orders = 0;
-      const { url, statuses } = await openRelay(t, market, async (method, path) => {
-        if (isOrder(method, path) && ++orders === 5)
+      /** The places of the orders in `statuses`. */
+      const orders: number[] = [];
+      let isKilled = false;
+      const { url, statuses } = await openRelay(t, market, async (method, path): Promise<void> => {
+        if (!isOrder(method, path)) return;
+        // Flask refuses to buy back what nobody has bought, so the first orders may all be refused.
+        if (!isKilled && orders.length >= 4 && orders.some((at) => statuses[at] === 200)) {
+          isKilled = true;
           await market.killAndKeepDown(system === "pygmy" && !isSafe ? "order-1" : await market.leader());
+        }
+        orders.push(statuses.length);
       });
-      const { code, output } = await runClient(t, system, "--url", url, "--p", "1", "--rounds", "20");
+      const { code, output } = await runClient(t, system, "--url", url, "--p", "1", "--rounds", "30");
       assert.equal(code, 0, output);
-      assert.ok(orders >= 5, output);
+      assert.ok(isKilled && orders.length >= 15, output);
       assert.match(output, /^ok: /m);
       const failures = statuses.filter((status) => status >= 500).length;
       assert.match(
