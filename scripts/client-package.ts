@@ -52,11 +52,12 @@ for (const path of globSync(["{,commonjs/}src/{client,lib/random.d.ts}", "common
   cwd: built,
 }))
   cpSync(join(built, path), join(clientPackageDirectory, path), { recursive: true });
-// The API's types are large and have no code, so the ES modules share the CommonJS copy.
-writeFileSync(
-  join(clientPackageDirectory, "src/client/api.generated.d.ts"),
-  'export * from "../../commonjs/src/client/api.generated.js";\n',
-);
+// The generated declarations are large, so the ES modules share the CommonJS copy.
+for (const name of ["api", "parsers"])
+  writeFileSync(
+    join(clientPackageDirectory, `src/client/${name}.generated.d.ts`),
+    `export * from "../../commonjs/src/client/${name}.generated.js";\n`,
+  );
 for (const name of ["LICENSE", "NOTICE"]) cpSync(join(root, name), join(clientPackageDirectory, name));
 // Use the client guide as the package's README, but strip its links to other pages, which the package does not contain.
 const clientGuide = readFileSync(join(root, "docs/build/client.md"), "utf8");

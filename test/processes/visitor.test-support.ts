@@ -38,8 +38,8 @@ export class ShopCommand {
    */
   async stopAndVerify(): Promise<ShopReport> {
     await this.untilShopping();
-    this.#child.kill("SIGINT");
-    setImmediate(() => this.#child.kill("SIGINT"));
+    // A later second signal could arrive while Node exits, when it has no handler any more.
+    for (let i = 0; i < 2; i++) this.#child.kill("SIGINT");
     const { code, stdout, stderr } = await this.#exited;
     assert.notEqual(stdout, "", `shop ended with ${code}: ${stderr}`);
     const report = JSON.parse(stdout) as ShopReport;

@@ -2,7 +2,7 @@
 
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type CommandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { commandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import { type ReplicaId, replicaId } from "../../lib/units.ts";
 import { poll } from "../../lib/waiting.ts";
@@ -25,9 +25,6 @@ const leaderTimeoutMs = 2_000;
  */
 const databaseCatchUpTimeoutMs = 10_000;
 const pollMs = 50;
-
-const commandFailure = (message: string, ...advice: string[]): CommandFailure =>
-  commandFailure(message, ...advice);
 
 /**
  * Resolves the name `leader` to the current leader's name, waiting for an election if necessary. Other names are
