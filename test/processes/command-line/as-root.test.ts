@@ -62,7 +62,7 @@ test("root leaves no file that the market's user cannot use", { skip }, async (t
 
   await t.test("`backup`, `restore` and `import` work on files that only root can reach", async () => {
     writeFileSync(path("private/items.csv"), "name,sku,price,quantity\nNewCo,N-1,1.00,5\n");
-    assert.match(await run("import private/items.csv"), /^1 added/);
+    assert.match(await run("import private/items.csv --similar new"), /^1 added/);
     await run("backup private/backup");
     assert.equal(statSync(path("private/backup")).uid, 0);
     await run("restore private/backup --orders 1", "empty");

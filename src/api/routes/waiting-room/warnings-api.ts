@@ -38,7 +38,7 @@ const warningTexts: Readonly<
     advice: recreateSaleAdvice(unitsPerBuyer),
   }),
   "separate-stocks": ({ name, item }) => ({
-    title: `The sale ${quote(name)} admits buyers by the total stock of its items, and not by that of each`,
+    title: `The sale ${quote(name)} admits buyers by the summed stock of its items, and not by that of each`,
     meaning: `Of the buyers who are admitted together, a later one can take the last ${quote(item)}.`,
     advice: `Choose the sale's pacing: "scarcest" serves buyers in queue order for every item but can take hours, and "total" stays fast. ${changeAdmissionPaceAdvice(name, "scarcest")}`,
   }),
