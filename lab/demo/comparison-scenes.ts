@@ -1,3 +1,4 @@
+/** The demo's final comparisons, which show that no order was lost. */
 import { isDeepStrictEqual } from "node:util";
 import { createCodecs } from "../../published/wires/all.ts";
 import { readServerFile, readStoredLines } from "../harness/stored-orders.ts";

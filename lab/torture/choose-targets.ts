@@ -1,3 +1,6 @@
+/**
+ * Resolves a fault's abstract target, such as "leader" or "follower", to concrete processes. It has no side effects.
+ */
 import { pick, type Random } from "../../src/lib/random.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import type { ProcessRow } from "../harness/market.ts";

@@ -1,3 +1,7 @@
+/**
+ * Plans a network fault for one replica, or for a replica and a front-end: which links are cut or slowed. This module
+ * only draws the plan. The supervisor applies it with `cut` and `slow`, and `heal` undoes it.
+ */
 import { pick, type Random } from "../../src/lib/random.ts";
 import type { ProcessRow } from "../harness/market.ts";
 

@@ -1,3 +1,7 @@
+/**
+ * `bazaar torture`: runs a market of real processes under load, injects every kind of fault that Bazaar promises to
+ * survive, and checks every answer that the clients got.
+ */
 import { cpSync, mkdtempSync, readlinkSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";

@@ -1,3 +1,8 @@
+/**
+ * Runs load against a market while a callback injects faults, queries every order once more at the end, and checks all
+ * answers that the clients got. `bazaar torture` and the tests in test/proof share this, and differ only in their
+ * faults.
+ */
 import { monotonicNs } from "../../src/client/clock.ts";
 import { within } from "../../src/lib/waiting.ts";
 import { formatVerdict, type VerifyOptions, verifyHistory } from "../check/main.ts";

@@ -1,3 +1,4 @@
+/** The report of `torture`, as text and as JSON. */
 import type { TortureReport } from "./main.ts";
 
 const roundToTenth = (ms: number): number => Math.round(ms * 10) / 10;

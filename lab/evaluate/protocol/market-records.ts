@@ -1,3 +1,4 @@
+/** Reads the order logs and the stock of an experiment's market, after its clients have finished. */
 import { createCodecs } from "../../../published/wires/all.ts";
 import { present } from "../../../src/lib/assert.ts";
 import type { MarketDefinition } from "../../../src/market/definition/definition.ts";

@@ -1,3 +1,7 @@
+/**
+ * The simulated operator, who sets the access mode and the buyers' limits, rotates the shop's API key, and reads the
+ * change feed at the end of the run.
+ */
 import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
 import { okBody, type Page, readFeed, retryMs, untilAnswered } from "../../sim/market/until-answered.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";

@@ -1,3 +1,8 @@
+/**
+ * The playground's HTTP clients for one simulated system: the *visitor*, who is the person using the page, and the
+ * *crowd* of automatic buyers. They send each request once, without retries, and pass the answers to the history
+ * checkers.
+ */
 import { seededRandom } from "../../../src/lib/random.ts";
 import { insufficientStockReason, type Operation } from "../../check/history.ts";
 import type { Schedule } from "../../sim/machines/schedule.ts";

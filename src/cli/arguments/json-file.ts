@@ -1,3 +1,11 @@
+/**
+ * Reads JSON files that people write by hand.
+ *
+ * Editors and spreadsheets save UTF-8 with or without a byte order mark, or UTF-16 with one. Other encodings, such as
+ * Windows-1252, cannot be recognised reliably, so they are refused. `JSON.parse` silently takes the last of two fields
+ * with the same name, and does not always say where an error is. So `jsonc-parser` goes through the text once more,
+ * and finds duplicate fields and the places of errors.
+ */
 import { type JSONPath, type JSONVisitor, visit } from "jsonc-parser";
 import { markedEncoding } from "../../lib/byte-order-mark.ts";
 
