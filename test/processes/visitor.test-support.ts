@@ -14,6 +14,13 @@ import { eventually } from "../../lab/harness/wait.ts";
 import type { ShopReport } from "../../lab/shopper/report.ts";
 import { countOrders } from "../proof/large-market.ts";
 
+/**
+ * Makes a process send itself a second SIGINT as soon as it has handled the first. From outside, the second signal
+ * could merge with the first, or arrive while Node exits and has no handler any more.
+ */
+const repeatSignal =
+  'data:text/javascript,process.once("SIGINT", () => setImmediate(() => process.kill(process.pid, "SIGINT")))';
+
 export class ShopCommand {
   readonly #child: ChildProcess;
   readonly #output: Output;
@@ -21,7 +28,8 @@ export class ShopCommand {
 
   constructor(t: TestContext, { url }: Market, ...words: readonly string[]) {
     const endless = ["--seconds", "3600", "--json", "--real-shop"];
-    this.#child = spawn(process.execPath, [bazaarScriptPath, "shop", "--url", url, ...endless, ...words]);
+    const command = [bazaarScriptPath, "shop", "--url", url, ...endless, ...words];
+    this.#child = spawn(process.execPath, ["--import", repeatSignal, ...command]);
     this.#output = collectOutput(this.#child);
     this.#exited = waitForExit(this.#child);
     t.after(() => this.#child.kill("SIGKILL"));
@@ -38,8 +46,7 @@ export class ShopCommand {
    */
   async stopAndVerify(): Promise<ShopReport> {
     await this.untilShopping();
-    // A later second signal could arrive while Node exits, when it has no handler any more.
-    for (let i = 0; i < 2; i++) this.#child.kill("SIGINT");
+    this.#child.kill("SIGINT");
     const { code, stdout, stderr } = await this.#exited;
     assert.notEqual(stdout, "", `shop ended with ${code}: ${stderr}`);
     const report = JSON.parse(stdout) as ShopReport;
