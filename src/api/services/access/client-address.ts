@@ -3,9 +3,9 @@
  * left, and each is believed only if a trusted proxy added it.
  */
 import ipaddr from "ipaddr.js";
+import QuickLRU from "quick-lru";
 import type { Peer, RequestHead } from "../../http/request/caller.ts";
 import { headerValue } from "../../http/request/header-value.ts";
-import { RecentMap } from "./recent-map.ts";
 
 type Address = ipaddr.IPv4 | ipaddr.IPv6;
 
@@ -41,9 +41,9 @@ export interface AddressResolver {
 export function createAddressResolver(trusted: readonly string[]): AddressResolver {
   const ranges = trusted.map(parseRange);
   // Parsed addresses are cached, because parsing one takes longer than answering a read from the item cache.
-  const known = new RecentMap<ProxyChainHop>(20_000);
+  const known = new QuickLRU<string, ProxyChainHop>({ maxSize: 20_000 });
   const hopAt = (text: string): ProxyChainHop | undefined => {
-    const remembered = known.get(text);
+    const remembered = known.peek(text);
     const address = remembered === undefined && text.length <= 64 ? parseAddress(text) : undefined;
     if (address === undefined) return remembered;
     const client =
@@ -53,7 +53,7 @@ export function createAddressResolver(trusted: readonly string[]): AddressResolv
     const isTrusted = ranges.some(
       ([range, bits]) => range.kind() === address.kind() && address.match(range, bits),
     );
-    // Copy the text, because a substring would keep the entire header in memory.
+    // Copy the text, because a substring would keep the entire header in memory. `get` would store it again.
     known.set(Buffer.from(text).toString(), { client, isTrusted });
     return { client, isTrusted };
   };

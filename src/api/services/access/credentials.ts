@@ -3,6 +3,7 @@
  * whether the API key was revoked. Verified headers are cached, so a repeated header costs only a map look-up.
  */
 import { hash, timingSafeEqual } from "node:crypto";
+import QuickLRU from "quick-lru";
 import type { KeyRow } from "../../../features/access/tables.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import { createHmacFunction, type Hmac } from "../../../lib/hmac.ts";
@@ -12,7 +13,6 @@ import { text } from "../../http/schemas/fields.ts";
 import { readValue } from "../../http/schemas/reader.ts";
 import { parseDigits } from "../../http/schemas/url.ts";
 import { readTokenHeader, tryVerifyOrdinaryToken } from "./plain-token.ts";
-import { RecentMap } from "./recent-map.ts";
 
 /** The longest lifetime of a buyer's token: one day, plus a minute for clock skew. */
 const tokenLifetimeMsMax = (24 * 60 + 1) * 60_000;
@@ -66,7 +66,8 @@ export class Credentials {
   readonly #secretSource: RouteContext["idempotencyKeys"];
   /** The hashes and names of the operator's tokens. Hashes are compared in constant time, so timing reveals nothing. */
   readonly #operatorTokenHashes: readonly (readonly [digest: Buffer, name: string])[];
-  readonly #identitiesByHeader = new RecentMap<Identity>(cachedCredentialsMax);
+  /** Read it with `peek`: `get` would replace the copied key by a substring, which keeps its request in memory. */
+  readonly #identitiesByHeader = new QuickLRU<string, Identity>({ maxSize: cachedCredentialsMax });
   readonly #hmacsByKey = new WeakMap<KeyRow, Hmac>();
 
   constructor({
@@ -87,7 +88,7 @@ export class Credentials {
    * belong to this market.
    */
   parseHeader(authorization: string): Identity | UnverifiedCredential | "none" | "foreign" {
-    const known = this.#identitiesByHeader.get(authorization);
+    const known = this.#identitiesByHeader.peek(authorization);
     if (known !== undefined && (known.actor.buyer === undefined || Date.now() < known.expiresMs))
       return known;
     const [, text] = /^Bearer +(\S+)$/i.exec(authorization) ?? [];

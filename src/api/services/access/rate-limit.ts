@@ -1,27 +1,29 @@
 /** Limits each client's requests per second, and allows a burst of one second's worth (GCRA, ITU-T I.371). */
 import { type Problem, problem } from "../../http/request/problem.ts";
-import { RecentMap } from "./recent-map.ts";
 
 const windowMs = 1_000;
 /**
- * The number of clients in each of the limiter's two generations (see `RecentMap`). If more clients call within one
+ * The number of clients in each of the limiter's two generations. If more clients call within one
  * second than the limiter can track, some get a fresh allowance.
  */
 const trackedClientsMax = 100_000;
 
 export class RateLimiter {
   /** When each client's allowance is fully replenished: at most `windowMs` after its last request. */
-  readonly #replenishedAtMs = new RecentMap<number>(trackedClientsMax);
+  #replenishedAtMs = new Map<string, number>();
+  #previousGeneration = new Map<string, number>();
   #nextCleanupAtMs = 0;
 
   /** Counts a request and returns true, or returns false if it exceeds the limit. A `perSecond` of 0 means no limit. */
   tryAdmit(client: string, perSecond: number, nowMs: number): boolean {
     if (perSecond === 0) return true;
-    if (nowMs >= this.#nextCleanupAtMs) {
-      this.#replenishedAtMs.startNewGeneration();
+    if (nowMs >= this.#nextCleanupAtMs || this.#replenishedAtMs.size >= trackedClientsMax) {
+      this.#previousGeneration = this.#replenishedAtMs;
+      this.#replenishedAtMs = new Map();
       this.#nextCleanupAtMs = nowMs + windowMs;
     }
-    const spentMs = Math.max(0, (this.#replenishedAtMs.get(client) ?? 0) - nowMs) + windowMs / perSecond;
+    const replenishedAtMs = this.#replenishedAtMs.get(client) ?? this.#previousGeneration.get(client) ?? 0;
+    const spentMs = Math.max(0, replenishedAtMs - nowMs) + windowMs / perSecond;
     // The tolerance allows for floating-point error in the sum.
     if (spentMs > windowMs + 1e-6) return false;
     this.#replenishedAtMs.set(client, nowMs + spentMs);

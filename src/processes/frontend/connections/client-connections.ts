@@ -6,8 +6,8 @@
  */
 
 import type { Socket } from "node:net";
+import QuickLRU from "quick-lru";
 import { httpLimits } from "../../../api/http/request/limits.ts";
-import { RecentMap } from "../../../api/services/access/recent-map.ts";
 import { connectionLimitFor } from "../../../lib/net/connection-limit.ts";
 import { LruList, type LruNode } from "../cache/lru-list.ts";
 
@@ -59,7 +59,7 @@ export class ClientConnections {
    */
   readonly #idleUnprotected: IdleSlots = { list: new LruList(), count: 0 };
   readonly #idleProtected: IdleSlots = { list: new LruList(), count: 0 };
-  readonly #knownAddresses = new RecentMap<true>(knownAddressesKept);
+  readonly #knownAddresses = new QuickLRU<string, true>({ maxSize: knownAddressesKept });
   #openCount = 0;
   #evictions = 0;
   #refusals = 0;
@@ -140,7 +140,7 @@ export class ClientConnections {
    * the address is the only way to recognise a client.
    */
   isKnownAddress({ remoteAddress }: Socket): boolean {
-    return this.#knownAddresses.get(remoteAddress ?? "") ?? false;
+    return this.#knownAddresses.has(remoteAddress ?? "");
   }
 
   /** Protects the connection from eviction until `markIdle` is called. */
