@@ -1984,6 +1984,7 @@ export const refusalDetails = {
   "entry-not-found": { parsers: {}, required: [] },
   "refund-due": { parsers: {cause: f.text}, required: ["cause"] },
   "shipped-before-restore": { parsers: {order: f.number}, required: ["order"] },
+  "payment-in-doubt": { parsers: {order: f.number}, required: ["order"] },
   "too-many-payments": { parsers: {}, required: [] },
   "hold-unloaded": { parsers: {}, required: [] },
   "invalid-ticket": { parsers: {}, required: [] },

@@ -178,6 +178,12 @@ export const purchaseCases: Cases = {
     await a.send(`POST ${hold}/confirm`, payment("late"));
     assert.equal(a.world.market.orders.length, orders, "a refunded payment became an order");
   },
+  "payment-in-doubt": async (a) => {
+    await a.ok(a.route, { reference: "basket" });
+    a.body = payment("only");
+    await a.ok(await a.refused(/id to (POST \S+),/), { paid: "provider", reference: "only" });
+    await a.retry();
+  },
   "too-many-payments": async (a) => {
     await repeat(17, (i) => a.send(a.route, payment(`${i}`)));
     await a.refused(/Nothing was decided/, payment("last"));

@@ -151,10 +151,9 @@ export class CounterStaff {
       totalMinor: prices[item],
       adjustments,
     };
-    assert.deepEqual(await this.#shop.market.settlePayment(id, second), {
-      outcome: "refund",
-      cause: "paid-twice",
-    });
+    const settled = this.#shop.market.settlePayment(id, second);
+    if (this.manner.omitsFields) await assert.rejects(settled, /payment-in-doubt/);
+    else assert.deepEqual(await settled, { outcome: "refund", cause: "paid-twice" });
   }
 
   async exchange(item: Item): Promise<void> {

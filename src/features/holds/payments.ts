@@ -246,6 +246,9 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
   const isCorrectedId = state && wasCorrectedTo(state, reference);
   if (hasFinalOutcome(hold) ? first === payment || isCorrectedId : changed === undefined)
     return settleHold(transaction, hold, request, payment);
+  // A confirmation without `ifExpired` may have named a basket or a checkout session, whose only payment this is.
+  if (hold.end?.order !== undefined && !hold.marks?.isSettled)
+    return { reason: "payment-in-doubt", order: hold.end.order } as const;
   // Invalid amounts indicate a bug in the shop's program. Record no outcome for the payment, so that the shop can send
   // it again with correct amounts.
   if (changed?.reason === "invalid-adjustments") return changed;
@@ -293,6 +296,7 @@ const settleCommand = command({
     refundRefusal,
     shippedBeforeRestore,
     refusal("too-many-payments", 160, {}),
+    asTransient(refusal("payment-in-doubt", 163, { order: varint<OrderNumber>() })),
     asTransient(refusal("hold-unloaded", 121, {})),
   ],
   changes: [holdEnded, holdRetaken, refundDue, paymentRefused, orderPlaced],

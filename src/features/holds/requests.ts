@@ -111,7 +111,7 @@ export const holdRules = defineRuleSet(
     acceptsShownNames: false,
     /** Whether a wrong grand total for an unchanged hold can be corrected. If not, its payment must be refunded. */
     blamesAdjustments: false,
-    /** Whether `confirm-hold` keeps its payment too, so that a second payment is recognized. */
+    /** Whether `confirm-hold` keeps its reference too, so that a payment with another one is refused. */
     keepsConfirmedPayment: false,
   },
   {

@@ -1,4 +1,4 @@
-/** Every payment that the shop names ends as one order or one recorded refund, whichever optional fields it sends. */
+/** No second payment is accepted, and no only payment is refunded, whichever optional fields the shop sends. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { byDepth } from "../../../lib/depth.test-support.ts";
@@ -24,14 +24,18 @@ async function startShop(t: TestContext, options?: WorldOptions) {
 
 const callback = (reference: string, more: object = {}) => ({ ifExpired: "retake", reference, ...more });
 
-test("a second payment is refused and recorded, although the first confirmation had no ifExpired", async (t) => {
+test("after a confirmation without ifExpired, another reference is refused until the shop says that it paid the order", async (t) => {
   const { ok, refused, newHold, refusedPayments } = await startShop(t);
   const confirm = await newHold();
-  const order = await ok(confirm, { reference: "pay-1" });
-  for (const _ of [1, 2])
-    assert.equal((await refused("refund-due", confirm, callback("pay-2"))).cause, "paid-twice");
-  assert.deepEqual(await ok(confirm, callback("pay-1")), order);
-  assert.deepEqual(await refusedPayments(), ["pay-2"]);
+  const [order, key] = [await ok(confirm, { reference: "basket-1" }), { "idempotency-key": "callback" }];
+  for (const more of [{ totalMinor: 1 }, {}])
+    assert.equal((await refused("payment-in-doubt", confirm, callback("pay-1", more))).order, order.number);
+  await refused("payment-in-doubt", confirm, callback("pay-1"), key);
+  assert.deepEqual(await ok(confirm, callback("basket-1")), order);
+  await ok(`POST /orders/${order.number}/payment`, { paid: "provider", reference: "pay-1" });
+  assert.equal((await ok(confirm, callback("pay-1"), key)).reference, "pay-1");
+  await refused("payment-in-doubt", confirm, callback("pay-2"));
+  assert.deepEqual(await refusedPayments(), []);
 });
 
 test("a confirmation that keeps or repeats the hold's reference, or comes from a stranger, names no payment", async (t) => {
@@ -68,23 +72,29 @@ test("a refusal that the rules of 1.0 have stored stays final", async (t) => {
   await refused("hold-changed", confirm, callback("pay-1", paidWith({ ...vat, included: true })));
 });
 
-test("in drawn checkouts, a hold keeps the first right payment, and the feed has each later one once", async (t) => {
+test("in drawn checkouts, a hold keeps the first right payment, and the feed has each certain second one once", async (t) => {
   const { send, newHold, refusedPayments } = await startShop(t);
   const [random, toRefund] = [seededRandom(132), new Set<string>()];
-  for (let i = 0; i < byDepth(15, 60); i++) {
+  for (let i = 0; i < byDepth(25, 60); i++) {
     const confirm = await newHold(random() < 0.5 ? { reference: `basket-${i}` } : {});
     let kept: string | undefined;
+    let isInDoubt = false;
     for (let calls = integerBetween(random, 2, 5); calls > 0; calls--) {
       const reference = `pay-${i}-${integerBetween(random, 1, 3)}`;
       const [isRight, isPlain] = [random() < 0.7, kept === undefined && random() < 0.5];
       const amounts = isRight && random() < 0.5 ? {} : paidWith({ ...vat, included: isRight });
       const body = isPlain ? { reference, ...amounts } : callback(reference, amounts);
       const { data, error } = await send(confirm, body);
+      isInDoubt ||= isRight && isPlain;
       if (isRight) kept ??= reference;
-      if (isRight && reference !== kept) toRefund.add(reference);
+      if (isRight && reference !== kept && !isInDoubt) toRefund.add(reference);
       const answer = error?.reason ?? (data.reference === reference ? "ordered" : "other order");
-      const expected = toRefund.has(reference) ? ["refund-due", "other order"] : ["invalid-adjustments"];
-      assert.ok((reference === kept ? ["ordered"] : expected).includes(answer), `${reference}: ${answer}`);
+      const ofOther = toRefund.has(reference) ? "other order" : "invalid-adjustments";
+      assert.equal(
+        answer,
+        reference === kept ? "ordered" : isInDoubt ? "payment-in-doubt" : ofOther,
+        reference,
+      );
     }
   }
   assert.ok(toRefund.size > 5);

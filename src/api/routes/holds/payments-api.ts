@@ -40,6 +40,14 @@ export const api = featureApi({
       message: ({ order }) =>
         `Goods for this purchase were shipped under order ${order}, before a restore dropped that order. Nothing was ordered now. Do not refund or order again until you have checked that order's payment and parcels in the restore's files.`,
     },
+    "payment-in-doubt": {
+      status: 409,
+      meaning:
+        "The hold became `order` by a confirmation with another `reference` and no `ifExpired`. Bazaar cannot tell whether that named another payment, or only a basket. Check at your provider before you refund.",
+      facts: { order: integer },
+      message: ({ order }) =>
+        `This hold became order ${order} by a confirmation with another reference and no ifExpired. Nothing was decided. If that reference is another payment, refund this one. Otherwise send this payment's id to POST /orders/${order}/payment, and repeat this request. From now on, send ifExpired and the payment's id with every confirmation.`,
+    },
     "too-many-payments": {
       status: 409,
       meaning: `You tried to confirm a hold with a payment that cannot become an order. Bazaar normally records such a payment, but this hold already has the maximum of ${refusedPaymentsMax} such records. Before you refund the payment, find out why so many payments arrive for one hold.`,

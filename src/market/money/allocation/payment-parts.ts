@@ -129,6 +129,10 @@ export function partsOfTax(
   if (spreadsIncludedTax && isUnassignedIncludedTax(tax)) {
     const taxed = new Set(adjustments.filter(({ kind }) => kind === "tax").flatMap(named));
     covered = parts.flatMap(({ paid }, i) => (paid > 0 && !taxed.has(i) ? i : []));
+    // A stated taxable amount that the goods can hold says that the shipping and the fees are free of this tax.
+    const goods = covered.filter((i) => i < order.lines.length);
+    const goodsMinor = sum(goods.map((i) => parts[i]?.paid ?? 0));
+    if (tax.taxableMinor !== undefined && tax.taxableMinor + tax.amountMinor <= goodsMinor) covered = goods;
   }
   return covered.length > 0 ? new Set(covered) : undefined;
 }

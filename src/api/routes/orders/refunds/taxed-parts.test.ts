@@ -70,6 +70,7 @@ test("in drawn orders, each part gives back the tax that a calculator finds in i
   for (let i = 0; i < byDepth(30, 90); i++) {
     const included = random() < 0.6;
     const of = [undefined, "goods", "order"][integerBetween(random, included ? 0 : 1, 2)];
+    const statesOnlyAmount = included && random() < 0.5;
     // Two lines, the shipping and a fee. Only an included tax that names no part leaves room for a reduced rate.
     const parts = [{ line: 0 }, { line: 1 }, { of: "shipping" }, { of: "fee" }].map((target, place) => {
       const isOwn = of === undefined && place % 2 === 0 && random() < 0.4;
@@ -87,7 +88,13 @@ test("in drawn orders, each part gives back the tax that a calculator finds in i
       adjustments: [
         { kind: "shipping", amountMinor: parts[2]?.price },
         { kind: "fee", amountMinor: parts[3]?.price },
-        { kind: "tax", label, included, of, amountMinor: total("tax") },
+        {
+          kind: "tax",
+          label,
+          included,
+          amountMinor: total("tax"),
+          ...(statesOnlyAmount ? { taxableMinor: total("net") } : { of }),
+        },
         ...parts.flatMap(({ isOwn, target, tax }) =>
           isOwn ? { kind: "tax", label: "reduced", included, amountMinor: tax, ...target } : [],
         ),
