@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { formatReport, type Result } from "./report.ts";
 
-const cost = (processorMs: number) => ({ processorMs, firstMs: 50, characters: 10 });
+const cost = (processorMs: number) => ({ processorMs, firstMs: processorMs, characters: 10 });
 const result = (name: string, youngMs: number, oldMs: number, baseMs: number): Result => ({
   name,
   young: cost(youngMs),
@@ -18,4 +18,6 @@ test("reads are ranked by growth, and fail if they more than double, or if a dai
   assert.match(passed.text, /holds.*\n.*purchases/);
   assert.equal(report(result("GET /holds", 1, 2.1, 100)).isWithinBounds, false);
   assert.equal(report(result("GET /purchases", 1, 1, 19)).isWithinBounds, false);
+  const slowAtFirst = { ...result("GET /purchases", 1, 1, 20), old: { ...cost(1), firstMs: 2 } };
+  assert.equal(report(slowAtFirst).isWithinBounds, false);
 });

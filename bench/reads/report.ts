@@ -15,7 +15,7 @@ export interface Result {
 const growthMax = 2;
 const speedUpMin = 20;
 const oldDay = "since={oldDay}&until={oldDayEnd}";
-/** The staff's daily reads that took seconds in release 1.0. They must be `speedUpMin` times as fast. */
+/** The staff's daily reads that took seconds in release 1.0. They must be `speedUpMin` times as fast, also in their first round. */
 export const dailyReads: readonly string[] = [
   "GET /purchases",
   "GET /purchases?unpaid=true",
@@ -34,8 +34,9 @@ const speedUpOf = ({ old, base }: Result): number => (base?.processorMs ?? Numbe
 /** A search for text may scan the orders, in pages of bounded cost. */
 const mayScan = ({ name }: Result): boolean => /^GET \/orders\?q=|^office #\/search/.test(name);
 const growsTooFast = (result: Result): boolean => growthOf(result) > growthMax && !mayScan(result);
-const isTooSlow = (result: Result): boolean =>
-  dailyReads.includes(result.name) && speedUpOf(result) < speedUpMin;
+const isTooSlow = ({ name, old, base }: Result): boolean =>
+  dailyReads.includes(name) &&
+  Math.max(old.processorMs, old.firstMs) * speedUpMin > (base?.processorMs ?? Number.NaN);
 
 export function formatReport(
   results: readonly Result[],

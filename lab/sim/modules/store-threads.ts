@@ -217,6 +217,7 @@ function readerCalls(rows: MemoryStore): MaybeAsyncCalls<ReaderQueries> {
         (state) => state && { state, returns: [], events: [] },
       ),
     orders: (filter) => rows.orders(filter),
+    reviewPurchases: () => undefined,
     changes: (filter) => rows.changes(filter),
     revenue: (bounds) => rows.revenue(bounds),
     journalRows: async (positions) => [...(await rows.journalRows(positions as readonly Position[]))],

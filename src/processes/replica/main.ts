@@ -146,6 +146,7 @@ export async function startOrderReplica(config: OrderConfig, host: ProcessHost):
     openedLog.setReplicas(members);
   });
   store.loadKeys();
+  store.prepareLists(storage.market.nextOrder);
   const scrubber = createScrubber(context);
   const healer = createHealer(context, replica, scrubber);
   const healerTimer = setInterval(() => void healer.poll(), healerPollMs);
@@ -404,6 +405,7 @@ async function copyStateFromPeer(
     });
     copyMark.finish(copied.state.counters.position);
     await openedLog.confirmCopied?.(copied);
+    store.prepareLists(copied.state.counters.nextOrder);
     return copied;
   } catch (error) {
     // If the state of every peer conflicts with this replica's store, then this store must be the faulty one. Mark it

@@ -8,6 +8,7 @@
 
 import { AsyncMutex } from "../../lib/async-mutex.ts";
 import { unavailableFailure } from "../../lib/failure.ts";
+import type { OrderNumber } from "../../lib/units.ts";
 import type { PeriodBounds, RevenueReport } from "../../market/revenue/revenue-report.ts";
 import type { ChangesFilter, ChangesPage } from "../../market/state/changes-page.ts";
 import type { OrderFilter, OrdersPage } from "../store/port.ts";
@@ -27,6 +28,16 @@ const sharedThreadMsMax = 500;
 
 /** Starts a thread and registers a callback for its failure. */
 type StartThread = (onFailure: () => void) => ReadThread;
+
+/** With fewer orders, the first list of purchases takes less time than a thread needs to start. */
+export const reviewAheadFromOrder = 5_000;
+
+/** Lets a new thread review the old purchases (open-purchases.ts) before anybody asks. Requests get turns between its steps. */
+export async function reviewPurchasesAhead(thread: ReadThread): Promise<void> {
+  let next: OrderNumber | undefined;
+  do next = await thread.call("reviewPurchases", next).catch(() => undefined);
+  while (next !== undefined);
+}
 
 export class ListReader {
   readonly #sharedThread: ReadThread;
@@ -67,6 +78,10 @@ export class ListReader {
     return report;
   }
 
+  useOwnThread(): void {
+    if (!this.#closed) this.#dedicatedThread ??= this.#startThread();
+  }
+
   /**
    * Runs `read` after all earlier requests have finished. Rejects without reading if the queue is full, or if
    * `deadlineMs` has passed by then.
@@ -87,8 +102,7 @@ export class ListReader {
       const beganMs = this.#now();
       const page = await read(this.#sharedThread);
       this.#sharedThreadMs += this.#now() - beganMs;
-      if (this.#sharedThreadMs >= sharedThreadMsMax && !this.#closed)
-        this.#dedicatedThread ??= this.#startThread();
+      if (this.#sharedThreadMs >= sharedThreadMsMax) this.useOwnThread();
       return page;
     } finally {
       this.#pendingRequests--;

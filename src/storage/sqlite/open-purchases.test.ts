@@ -6,14 +6,17 @@ import { goods, idempotencyKeyId, named, order, Shop } from "../../app/fixture.t
 import { needsStaff, purchaseForApi } from "../../app/purchase-needs.ts";
 import { type Command, decodeCommand, encodeCommand, latestRules } from "../../app/schema.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
-import { logIndex, orderNumber, term } from "../../lib/units.ts";
+import { logIndex, type OrderNumber, orderNumber, term } from "../../lib/units.ts";
 import { currentDigest, currentReference } from "../../market/money/order-payment.ts";
 import { isUnsettled } from "../../market/money/purchase.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { findAllOrders } from "../store/all-pages.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import { drawnShop } from "./drawn-shop.test-support.ts";
+import { reviewPurchasesAhead } from "./list-reader.ts";
 import { prepareOrderQueries } from "./order-queries.ts";
+import { prepareQueries, type ReaderQueries } from "./queries.ts";
+import type { ReadThread } from "./store-thread.ts";
 import { allTablesSql } from "./tables/sql-schema.ts";
 import { createMemoryDatabase, entriesWriter } from "./write-entries.test-support.ts";
 
@@ -188,4 +191,46 @@ test("a dropped purchase is read again only when another order names its payment
 
   database.exec("INSERT INTO copying VALUES (1, hex(zeroblob(16)))");
   await assert.rejects(read, { code: "unavailable" });
+});
+
+test("after the review in the background, the first list reads no settled purchase, and damage only ends the review", async (t) => {
+  let statements = 0;
+  const database = new Database(":memory:", { verbose: () => statements++ }).exec(allTablesSql);
+  t.after(() => database.close());
+  const shop = new Shop();
+  const items = [{ name: "Rope", priceMinor: 5, quantity: 999 }];
+  const refunded = (_: unknown, number: number) => [
+    { ...order(idempotencyKeyId(0), "buy", named("Rope", 1)), reference: `pay ${number}` },
+    { kind: "refund", order: number, refundMinor: 1, paidElsewhere: number !== 7 },
+  ];
+  const commands = [
+    { kind: "found", rules: latestRules, definition: { ...goods, maxQuantity: 999, items } },
+    ...Array.from({ length: 300 }, refunded).flat(),
+  ];
+  entriesWriter(database)(
+    commands.map(
+      (body, i) =>
+        shop.run([decodeCommand(encodeCommand({ ...body, id: idempotencyKeyId(i) } as Command))]).rows,
+    ),
+  );
+  // Every look at the clock ends a page, so the review takes many steps.
+  let nowMs = 0;
+  t.mock.method(performance, "now", () => (nowMs += 1_000));
+  const filter = { unsettled: true, mayNeedStaff: true, limit: 100 } as const;
+  async function startThread(): Promise<ReaderQueries> {
+    const queries = prepareQueries(database);
+    const call = async (_: string, before?: OrderNumber) => queries.reviewPurchases(before);
+    await reviewPurchasesAhead({ call } as unknown as ReadThread);
+    return queries;
+  }
+
+  const queries = await startThread();
+  statements = 0;
+  const { numbers, next } = queries.orders(filter);
+  assert.deepEqual([numbers, next], [[7], undefined]);
+  assert.ok(statements < 40, `${statements} statements`);
+
+  database.exec("DELETE FROM orders WHERE number = 100");
+  const { orders } = await startThread();
+  await assert.rejects(findAllOrders({ orders: async (page) => orders(page) }, filter), /order 100/);
 });

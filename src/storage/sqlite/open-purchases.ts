@@ -5,8 +5,8 @@
  * candidate that it passes, and drops it if its purchase needs nobody. Such a purchase can need staff again only when
  * one of its orders changes, or when another order names one of its payments. Both make it a candidate again.
  *
- * The set is not stored, because each release may judge a purchase differently. So the first query after a start
- * reviews all old refunds once.
+ * The set is not stored, because each release may judge a purchase differently. So after a start, the list thread
+ * reviews all old refunds once, in the background (list-reader.ts).
  */
 import type Database from "better-sqlite3";
 import { needsStaff, purchaseForApi } from "../../app/purchase-needs.ts";

@@ -3,6 +3,7 @@
 import type Database from "better-sqlite3";
 import { schema } from "../../app/schema.ts";
 import { assert, present } from "../../lib/assert.ts";
+import type { OrderNumber } from "../../lib/units.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import { encodeState } from "../../market/state/state-codec.ts";
 import type { Digest } from "../store/port.ts";
@@ -40,6 +41,20 @@ export function prepareQueries(database: Database.Database) {
     loadWithoutItems: database.transaction(() => loadWithoutItems(database)),
     itemsAfter: (after: number) => readItemsAfter(database, after),
     orders: orders.byFilter,
+    /** Returns where to continue. Damage only ends the review, because a market without a second copy must go on selling. */
+    reviewPurchases(before: OrderNumber | undefined): OrderNumber | undefined {
+      try {
+        const limit = Number.POSITIVE_INFINITY;
+        return orders.byFilter({
+          unsettled: true,
+          mayNeedStaff: true,
+          limit,
+          ...(before !== undefined && { before }),
+        }).next;
+      } catch {
+        return undefined;
+      }
+    },
     changes: prepareChangeQuery(database, orders.byNumber),
     revenue: revenueQuery(database),
     ordersNumbered: (numbers: readonly number[]) => numbers.map(orders.undecodedByNumber),

@@ -48,7 +48,7 @@ import type { DirectoryLock } from "./file/directory-lock.ts";
 import type { StateSize } from "./file/thread-messages.ts";
 import { unreadableRowsFailure } from "./file/unreadable-rows.ts";
 import { KnownIdempotencyKeys } from "./indexes/known-keys.ts";
-import { ListReader } from "./list-reader.ts";
+import { ListReader, reviewAheadFromOrder, reviewPurchasesAhead } from "./list-reader.ts";
 import { readOrders, readOrdersByNumber } from "./order-reads.ts";
 import { noStateFailure } from "./read-failures.ts";
 import { ScrubThreads } from "./scrub-threads.ts";
@@ -171,7 +171,7 @@ export class SqliteStore implements Store {
     this.#lock = lock;
     this.#writer = writer;
     this.#reader = reader;
-    this.#listReader = this.#createListReader();
+    this.#listReader = this.#createListReader(reviewPurchasesAhead);
     this.#reportReader = this.#createListReader();
     this.#appendedIndex = extent.index;
     this.#flushedIndex = extent.index;
@@ -428,17 +428,24 @@ export class SqliteStore implements Store {
     if (!this.#isReceivingCopy) this.#storedKeyFilter.load();
   }
 
+  /** In an old shop, starts the list thread, so that it has reviewed the old purchases before staff ask for them. */
+  prepareLists(nextOrder: number): void {
+    if (!this.#isReceivingCopy && nextOrder >= reviewAheadFromOrder) this.#listReader.useOwnThread();
+  }
+
   #createKeyFilter(): KnownIdempotencyKeys {
     return new KnownIdempotencyKeys((after) => this.#reader.call("keysAfter", after));
   }
 
-  #createListReader(): ListReader {
-    return new ListReader(this.#reader, (onFailure) =>
-      this.#startReader((failure) => {
+  #createListReader(prepare?: (thread: ReadThread) => Promise<void>): ListReader {
+    return new ListReader(this.#reader, (onFailure) => {
+      const thread = this.#startReader((failure) => {
         onFailure();
         this.#failIfDamaged(failure);
-      }, true),
-    );
+      }, true);
+      void prepare?.(thread);
+      return thread;
+    });
   }
 
   /**
