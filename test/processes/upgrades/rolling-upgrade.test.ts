@@ -4,15 +4,18 @@
  */
 import assert from "node:assert/strict";
 import { rmSync, symlinkSync } from "node:fs";
-import { test } from "node:test";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import type { Market } from "../../../lab/harness/market.ts";
+import type { Market, MarketOptions } from "../../../lab/harness/market.ts";
 import { bazaarScriptPath } from "../../../lab/harness/processes.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
 import { latestRules } from "../../../src/app/schema.ts";
+import { BazaarClient } from "../../../src/client/index.ts";
 import { checkOutRelease, needsRelease, programPaths } from "../../payouts/old-release.ts";
-import { startMarket } from "../market.test-support.ts";
-import { operatorToken, restartWithinMs, UpgradeLoad } from "./upgrade-load.test-support.ts";
+import { isFullDepth, registerCleanup, startMarket } from "../market.test-support.ts";
+import { ShopFolder } from "../shop-folder.test-support.ts";
+import { operatorToken, readSettings, restartWithinMs, UpgradeLoad } from "./upgrade-load.test-support.ts";
 
 const oldRules = 15;
 
@@ -27,22 +30,28 @@ async function restart(market: Market, name: string, signal: NodeJS.Signals = "S
 
 const adoptedRules = async (market: Market) => (await market.processes("order")).map(({ rules }) => rules);
 
-test("a market of 1.0 is upgraded under load without a failed order or refund, and keeps its settings", {
-  ...needsRelease("1.0"),
-}, async (t) => {
-  const release = checkOutRelease(t, "1.0", programPaths);
+function installOldRelease(t: TestContext): readonly [URL, ShopFolder] {
+  const [release, folder] = [checkOutRelease(t, "1.0", programPaths), new ShopFolder(t)];
+  folder.install(fileURLToPath(`${release}bin/bazaar.mjs`));
+  return [release, folder];
+}
+
+/** The harness would otherwise state the access of a market of one's own. */
+const environment = { BAZAAR_TOKEN: operatorToken, BAZAAR_MIN_ACCESS: "" };
+
+/** Starts a market of 1.0 in the folder, and upgrades it. It must have these `settings`, and keep them. */
+async function upgradeUnderLoad(
+  t: TestContext,
+  release: URL,
+  folder: ShopFolder,
+  options: MarketOptions,
+  settings: object,
+): Promise<void> {
   const entry = fileURLToPath(`${release}bin/bazaar.mjs`);
-  const definition = { name: "shop", resource: "stocks", sides: ["buy"], items: [] };
-  // The harness would otherwise state the access of a market of one's own.
-  const environment = { BAZAAR_TOKEN: operatorToken, BAZAAR_MIN_ACCESS: "" };
-  const options = { definition, catalogs: 1, environment };
-  const market = await startMarket(t, { ...options, entry }, { awaitsLeader: false });
+  const started = { ...options, directory: folder.directory, catalogs: 1, environment };
+  const market = await startMarket(t, { ...started, entry }, { awaitsLeader: false });
   const load = await UpgradeLoad.start(t, release, market.url);
-  // A new market would differ in both.
-  assert.partialDeepStrictEqual(load.settings, {
-    access: { kind: "open" },
-    itemDefaults: { requiresShipping: false },
-  });
+  assert.partialDeepStrictEqual(load.settings, settings);
   await load.untilMoreIsPaidOut();
   async function restartUnderLoad(name: string, signal?: NodeJS.Signals): Promise<number | undefined> {
     const knownRules = await restart(market, name, signal);
@@ -50,6 +59,7 @@ test("a market of 1.0 is upgraded under load without a failed order or refund, a
     return knownRules;
   }
 
+  await folder.run("bazaar backup before-upgrade.bak");
   // The supervisor starts each process from `entry`, so replacing that file stands for an installation.
   rmSync(entry);
   symlinkSync(bazaarScriptPath, entry);
@@ -71,8 +81,36 @@ test("a market of 1.0 is upgraded under load without a failed order or refund, a
   assert.equal(await market.findReplicaDifferences("--deep"), "");
 
   await market.stop();
-  await market.up(options);
+  await market.up(started);
   await load.verifySettings();
+}
+
+test("a shop that `init` of 1.0 made is upgraded under load, and no order or refund is lost or repeated", {
+  ...needsRelease("1.0"),
+}, async (t) => {
+  const [release, folder] = installOldRelease(t);
+  // The payout program refunds only payments in the market's currency, and the load pays in dollars.
+  await folder.run("bazaar init . --name Shop --currency USD --shipping yes < /dev/null");
+  const words = ["--config", join(folder.directory, "bazaar.json")];
+  const settings = { access: { kind: "shop" }, itemDefaults: { requiresShipping: true } };
+  await upgradeUnderLoad(t, release, folder, { words }, settings);
+});
+
+const definition = { name: "shop", resource: "stocks", sides: ["buy"], items: [] };
+/** A new market would differ in both. */
+const openSettings = { access: { kind: "open" }, itemDefaults: { requiresShipping: false } };
+
+test("an open market of 1.0 keeps its settings", needsRelease("1.0"), async (t) => {
+  const [release, folder] = installOldRelease(t);
+  if (isFullDepth) return await upgradeUnderLoad(t, release, folder, { definition }, openSettings);
+  const options = { definition, standalone: true, environment };
+  const market = await startMarket(t, { ...options, entry: fileURLToPath(`${release}bin/bazaar.mjs`) });
+  await market.stop();
+  await market.up(options);
+  await eventually("the new rules", async () => (await adoptedRules(market))[0] === latestRules);
+  const operator = new BazaarClient({ url: market.url, token: operatorToken });
+  registerCleanup(t, () => operator.close());
+  assert.partialDeepStrictEqual(await readSettings(operator), openSettings);
 });
 
 test("the subcommands refuse a market that a version before 1.0 has started, but stop it", {

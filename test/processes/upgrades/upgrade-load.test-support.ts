@@ -44,7 +44,7 @@ interface Programs {
 
 const paidOutMinor = ({ refunds }: Session): number => refunds.reduce((sum, { amount }) => sum + amount, 0);
 
-const readSettings = async (operator: BazaarClient) => ({
+export const readSettings = async (operator: BazaarClient) => ({
   access: await operator.access(),
   itemDefaults: await operator.itemDefaults(),
 });
