@@ -57,10 +57,14 @@ export function checkConfirmation(
 export function addOrderFromHold(
   transaction: Transaction,
   hold: HoldRow,
-  { reference = hold.reference, adjustments, metadata }: Confirmation,
+  { reference: named, adjustments, metadata }: Confirmation,
   lines: readonly OrderLine[],
 ): PlacedDecision {
-  const isReplaced = reference !== hold.reference && holdRules.of(transaction.market).keepsHoldReference;
+  const { keepsHoldReference, distrustsBuyersReference } = holdRules.of(transaction.market);
+  // An order's reference is the payment that gets its refunds, so a buyer could name another person's.
+  const isBuyers = distrustsBuyersReference && (hold.marks?.hasBuyersReference ?? hold.marks?.entry?.isBuyer);
+  const reference = named ?? (isBuyers ? undefined : hold.reference);
+  const isReplaced = reference !== hold.reference && keepsHoldReference;
   const request = {
     shape: hold.shape,
     customer: hold.customer,

@@ -113,6 +113,8 @@ export const holdRules = defineRuleSet(
     blamesAdjustments: false,
     /** Whether `confirm-hold` keeps its reference too, so that a payment with another one is refused. */
     keepsConfirmedPayment: false,
+    /** Whether a reference that a buyer chose stays with the hold. If not, it can become the order's payment. */
+    distrustsBuyersReference: false,
   },
   {
     [journalSince]: { activeHoldLinesMax: 100_000 },
@@ -123,6 +125,10 @@ export const holdRules = defineRuleSet(
       keepsHoldReference: true,
     },
     [allocationsSince]: { acceptsShownNames: true },
-    [safeDefaultsSince]: { blamesAdjustments: true, keepsConfirmedPayment: true },
+    [safeDefaultsSince]: {
+      blamesAdjustments: true,
+      keepsConfirmedPayment: true,
+      distrustsBuyersReference: true,
+    },
   },
 );

@@ -92,6 +92,8 @@ export function makeHold(
   };
   copyReferenceAndCustomer(hold, request);
   if (request.metadata !== undefined) hold.marks = { metadata: request.metadata };
+  if (holdRules.of(market).distrustsBuyersReference && transaction.actor?.buyer && request.reference)
+    hold.marks = { ...hold.marks, hasBuyersReference: true };
   if (request.sourcing !== undefined) hold.sourcing = canonicalLocationChoice(market, request.sourcing);
   return storeHold(transaction, holdMade, hold);
 }

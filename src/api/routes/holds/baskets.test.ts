@@ -7,6 +7,35 @@ import { addKey, buyerTokenHeaders, localTokenHeaders, setAccess } from "../acce
 const describeLines = ({ lines }: { lines: Record<string, unknown>[] }): string[] =>
   lines.map(({ name, quantity, priceMinor }) => `${quantity} ${name} at ${priceMinor}`);
 
+test("a reference that a buyer chose never becomes the payment of their order", async (t) => {
+  const shop = await shopFor(t, { rules: 15 });
+  const asShop = (request: string, body?: object) => shop.ok(request, body, localTokenHeaders);
+  await shop.add("Tea", { quantity: 4 });
+  await asShop("POST /orders", { name: "Tea", quantity: 1, reference: "pi_ada" });
+  const ben = await buyerTokenHeaders(await addKey(shop.world, "site", "checkout"), "ben");
+  const tea = { name: "Tea", quantity: 1 };
+  const confirm = async ({ id }: { id: string }, body = {}) => {
+    const { reference, holdReference } = await asShop(`POST /holds/${id}/confirm`, body);
+    return [reference, holdReference];
+  };
+  const old = await shop.ok("POST /holds", { ...tea, reference: "cart-1" }, ben);
+  assert.deepEqual(await confirm(old), ["cart-1", undefined]);
+  await shop.upgrade();
+  const own = await asShop("POST /holds", { ...tea, reference: "pi_cy" });
+  assert.deepEqual(await confirm(own), ["pi_cy", undefined]);
+
+  const labeled = { ...tea, reference: "pi_ada" };
+  const hold = await shop.ok("POST /holds", labeled, ben);
+  await shop.ok(`PATCH /holds/${hold.id}`, { metadata: { note: "gift" } }, ben);
+  assert.deepEqual(await confirm(hold), [undefined, "pi_ada"]);
+  const entry = await shop.ok("POST /waiting-list", labeled, ben);
+  await asShop("PATCH /stocks/Tea", { delta: 2 });
+  assert.deepEqual(await confirm(entry), [undefined, "pi_ada"]);
+  const paid = await shop.ok("POST /holds", labeled, ben);
+  assert.deepEqual(await confirm(paid, { reference: "pi_ben" }), ["pi_ben", "pi_ada"]);
+  assert.deepEqual((await asShop("GET /orders/0/purchase")).sharedWith, []);
+});
+
 describe("holds with several lines (baskets)", { concurrency: true }, () => {
   test("editing a hold keeps the original prices of the units that stay, and a refused edit changes nothing", async (t) => {
     const { ok, refused, add, quantities } = await shopFor(t);
