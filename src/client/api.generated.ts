@@ -543,7 +543,7 @@ export interface components {
             }[];
             /** @description If false, the units are written off, instead of going back on sale. */
             readonly restock?: boolean;
-            /** @description The location for returned units. Default: their original location. */
+            /** @description The location for returned units. Default: the location that they left. It is required for part of a line that left several. */
             readonly location?: string;
             /** @description If sold units are missing from the shelf, you write them off by recording a return with `restock: false`. This field names the location where they are missing. */
             readonly missingAt?: string;
@@ -1752,7 +1752,7 @@ export interface components {
             }[];
             /** @description If false, the units are written off, instead of going back on sale. */
             readonly restock?: boolean;
-            /** @description The location for returned units. Default: their original location. */
+            /** @description The location for returned units. Default: the location that they left. It is required for part of a line that left several. */
             readonly location?: string;
             /** @description If sold units are missing from the shelf, you write them off by recording a return with `restock: false`. This field names the location where they are missing. */
             readonly missingAt?: string;

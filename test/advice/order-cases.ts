@@ -160,6 +160,12 @@ export const orderCases: Cases = {
     await a.refused(/as "adjustments", or \[\]/);
     await a.retry({ adjustments: [] });
   },
+  "field-required on return": async (a) => {
+    await a.ok(`PATCH /stocks/${a.bought}`, { location: "north", delta: 1 });
+    await a.order("fulfillments", { lines: firstLine(1), location: "north" });
+    await a.order("fulfillments");
+    await a.retry({ [await a.refused(/Send that as "(\w+)"/, a.returned(1))]: "north" });
+  },
   "refund-too-large": corrected(
     () => ({ refundMinor: 999 }),
     /at most (\d+)/,

@@ -86,7 +86,7 @@ export class Order {
 
   /**
    * Selects the units that a return takes back. Returns `undefined` if the refund is too large, if a line has too few
-   * units, or if it is unclear whether shipped or unshipped units are meant.
+   * units, or if it is unclear whether shipped or unshipped units are meant, or to which shelf they go back.
    */
   unitsToReturn(back: Return): readonly Unit[] | undefined {
     const units: Unit[] = [];
@@ -94,6 +94,8 @@ export class Order {
       const meant = this.keptUnits(line, fulfilled);
       const states = new Set(meant.map(({ parcel }) => parcel === undefined));
       if (meant.length < quantity || states.size > 1) return undefined;
+      const origins = new Set(meant.flatMap(({ pieces, shelves }) => pieces.map((one) => shelves?.get(one))));
+      if (back.restock && !back.location && quantity < meant.length && origins.size > 1) return undefined;
       units.push(...meant.slice(-quantity));
     }
     return (back.refundMinor ?? 0) > this.balanceMinor ? undefined : units;

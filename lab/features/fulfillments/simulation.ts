@@ -179,7 +179,7 @@ function joinWithMailOrderShop(scene: SimulationContext<string>): Participant {
     const reply = await sendUntilAnswered(request, key);
     const { status, body } = reply;
     assert(
-      [200, 404, 409].includes(status),
+      [200, 404, 409].includes(status) || body.includes('"field":"location"'),
       () => `${JSON.stringify(action)} was answered ${status} ${body}`,
     );
     const position = replyPosition(reply);

@@ -46,7 +46,6 @@ import {
   totalPriceOf,
 } from "./place-order.ts";
 import {
-  fieldRequired,
   invalidAdjustments,
   lineRefusals,
   missingOrCancelledRefusals,
@@ -206,7 +205,6 @@ const exchangeCommand = command({
     ...returnRefusals,
     ...lineRefusals,
     invalidAdjustments,
-    fieldRequired,
     refusal("difference-changed", 230, differenceFields),
   ],
   changes: [unitsReturned, orderPlaced, orderLeftUnpaid],

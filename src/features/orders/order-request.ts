@@ -143,6 +143,8 @@ export const orderRules = defineRuleSet(
     spreadsIncludedTax: false,
     /** Whether a refund with a reference must say how it is paid. If not, it counts as paid elsewhere. */
     requiresRefundWay: false,
+    /** Whether a return must name its location if its units may have left several. If not, the last parcel's is taken. */
+    requiresReturnLocation: false,
   },
   {
     [batchKeysSince]: { cancellationMayExceedMaximum: true, ordersUseCanonicalNames: true },
@@ -150,7 +152,7 @@ export const orderRules = defineRuleSet(
     [balancesSince]: { refundsFollowBalances: true },
     [allocationsSince]: { storesAllocations: true },
     [connectorsSince]: { skipsRedundantPatches: true, storesSkus: true },
-    [safeDefaultsSince]: { spreadsIncludedTax: true, requiresRefundWay: true },
+    [safeDefaultsSince]: { spreadsIncludedTax: true, requiresRefundWay: true, requiresReturnLocation: true },
   },
 );
 

@@ -202,6 +202,20 @@ function shelvesLeft(state: OrderState, line: number, range: UnitRange): PickedP
   return shelvesOfUnits(state.order, parcel, line, [range]).map((shelf) => ({ ...shelf, line }));
 }
 
+type ReturnedLine = { readonly line: number; readonly shipped?: readonly UnitRange[] };
+
+/** Whether it matters which of a line's shipped units come back: some stay, and one item has left several locations. */
+export function hasUnclearOrigin(state: OrderState, returned: readonly ReturnedLine[]): boolean {
+  const units = unitsByLine(state);
+  return returned.some(({ line, shipped }) => {
+    const all = units[line]?.fulfilled ?? [];
+    if (shipped === undefined || countUnits(shipped) === countUnits(all)) return false;
+    const shelves = all.flatMap((range) => shelvesLeft(state, line, range));
+    const locations = new Map(shelves.map(({ id, location }) => [id, location]));
+    return shelves.some(({ id, location }) => location !== locations.get(id));
+  });
+}
+
 /**
  * Returns the units that undoing a parcel commits again, and the shelves that get them. Returns undefined if the other
  * parcels do not cover the units that were returned.
@@ -227,7 +241,7 @@ export function unpackParcel(
 export function restockAtParcelOrigin(
   transaction: Transaction,
   state: OrderState,
-  lines: readonly { readonly line: number; readonly shipped?: readonly UnitRange[] }[],
+  lines: readonly ReturnedLine[],
 ): void {
   for (const { line, shipped = [] } of lines)
     for (const range of shipped) {

@@ -95,11 +95,18 @@ export const invalidAdjustments = asTransient(
 );
 
 /**
- * Two readings of the request would move different money, and `field` would decide. It is not stored, because an
- * empty list of adjustments has the same retry hash as none.
+ * Two readings of the request would move different money or goods, and `field` would decide. It is not stored, because
+ * an empty list of adjustments has the same retry hash as none. But the need for a location can pass, and a delayed
+ * copy of the refused request must not succeed then.
  */
 export const fieldRequired = asTransient(
-  refusal("field-required", 185, { field: choice(["paidElsewhere", "adjustments"]) }, ({ field }) => field),
+  refusal(
+    "field-required",
+    185,
+    { field: choice(["paidElsewhere", "adjustments", "location"]) },
+    ({ field }) => field,
+  ),
+  ({ field }) => field !== "location",
 );
 
 export const shippedUnitsRefusal = refusal("order-fulfilled", 214, { line: lineIndex });

@@ -45,8 +45,15 @@ import { countPurchases } from "../customers/purchases.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
 import { ifRevisionField } from "./if-revision.ts";
 import { allocationField, orderRules } from "./order-request.ts";
-import { checkWriteOff, restockAtParcelOrigin, writeOffAtShelf, writeOffTooLarge } from "./parcels.ts";
 import {
+  checkWriteOff,
+  hasUnclearOrigin,
+  restockAtParcelOrigin,
+  writeOffAtShelf,
+  writeOffTooLarge,
+} from "./parcels.ts";
+import {
+  fieldRequired,
   missingOrCancelledRefusals,
   orderStateReply,
   refundTooLarge,
@@ -78,6 +85,7 @@ const returnAmbiguous = refusal("return-ambiguous", 191, {
 export const returnRefusals = [
   returnTooLarge,
   returnAmbiguous,
+  fieldRequired,
   refundTooLarge,
   writeOffTooLarge,
   unknownLocation,
@@ -191,12 +199,14 @@ export function planReturn(
     return { reason: "out-of-range", what: "returns" };
   const target = location === undefined ? undefined : findLocation(market, location);
   if (location !== undefined && target === undefined) return { reason: "location-not-found", location };
-  // A write-off that a restore from backup records again has really happened.
-  const lacking =
-    !restock && target && actor?.carriedFrom === undefined && checkWriteOff(market, lines, target.name);
+  const { refundsFollowBalances, requiresReturnLocation } = orderRules.of(market);
+  // A return that a restore from backup records again has really happened.
+  const isNew = actor?.carriedFrom === undefined;
+  const lacking = isNew && !restock && target && checkWriteOff(market, lines, target.name);
   if (lacking) return lacking;
+  if (requiresReturnLocation && isNew && restock && !target && hasUnclearOrigin(state, lines))
+    return { reason: "field-required", field: "location" };
   const amounts = amountsOfReturn(state, request);
-  const { refundsFollowBalances } = orderRules.of(market);
   const due = amounts.map(({ paidMinor, leftMinor }) => (refundsFollowBalances ? leftMinor : paidMinor));
   const available = refundableAmount(state);
   const { refundMinor = Math.min(sum(due), available) } = request;

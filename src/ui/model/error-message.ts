@@ -88,6 +88,10 @@ const wordingsByReason: Readonly<
       "has-movements":
         "This order has money that was entered with “Record money”, so enter further money there.",
     })[obstacle ?? ""],
+  "field-required": ({ field }) =>
+    field === "location"
+      ? "These goods were shipped from several locations. Under “Restock”, choose where the returned units are now."
+      : undefined,
   "order-erased":
     "This order's customer was erased, so it can store no payment's id. Take the money in cash or by bank transfer, or settle by hand.",
   unavailable: `${busyMessage} If Bazaar is being upgraded, try again once that is finished.`,

@@ -144,7 +144,7 @@ test("a return of some units that left from two locations asks where they go", a
   assert.match(await says(oneOf(0)), /at one or more of north and south/);
   for (const location of ["north", "south"])
     await shop.ok("POST /orders/0/fulfillments", { location, ...oneOf(0) });
-  await assert.rejects(says(oneOf(0)), /left from north and south. Choose under “Restock”/);
+  await assert.rejects(says(oneOf(0)), /shipped from several locations. Under “Restock”, choose/);
   assert.match(await says({ ...oneOf(0), location: "north" }), /at north\.$/);
   assert.match(await says({ ...oneOf(0), restock: false }), /written off/);
   assert.match(await says({ lines: [{ line: 0, quantity: 2 }] }), /at north and south/);

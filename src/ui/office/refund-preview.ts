@@ -198,10 +198,6 @@ function whereUnitsGo(order: Order, asked: RefundRequest, cancelled: readonly nu
     // The order does not tell which of a line's units the market takes back.
     const isInDoubt = places.length > 1 && each.quantity < all;
     const origin = `${isInDoubt ? "one or more of " : ""}${places.join(" and ")}`;
-    if (isInDoubt && isShipped && asked.lines && asked.restock !== false)
-      throw new Error(
-        `${name} left from ${places.join(" and ")}. Choose under “Restock” where the units go.`,
-      );
     const except = asked.location && unfulfilled === undefined ? ", unless it is a download" : "";
     const back =
       order.type === "sell" ? "out of stock" : `back into stock${origin && ` at ${origin}`}${except}`;

@@ -2,6 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { idempotencyKeyId } from "../../../app/fixture.test-support.ts";
+import { encodeCommand } from "../../../app/schema.ts";
+import { orderNumber, position } from "../../../lib/units.ts";
 import { shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
 
 const mug = { name: "Mug", quantity: 1 };
@@ -114,4 +117,31 @@ test("the exchange of a taxed order needs adjustments, which may be empty", asyn
     await ok(`POST /orders/${untaxed.number}/exchange`, exchange);
   }
   assert.deepEqual(await quantities("Mug"), [7]);
+});
+
+test("a return of units that may have left either of two locations must say where they are", async (t) => {
+  const { ok, refused, add, upgrade, world } = await shopFor(t, { rules: 15 });
+  for (const name of ["north", "south"]) await ok("POST /locations", { name });
+  const locations = ["north", "south"].map((name) => ({ name, quantity: 3 }));
+  await add("Mug", { requiresShipping: true, locations });
+  await ok("POST /orders", { name: "Mug", quantity: 6 });
+  await ok("POST /orders/0/fulfillments");
+  const shelves = async () =>
+    (await ok("GET /stocks/Mug")).locations.map(({ onHand }: { onHand: number }) => onHand);
+  const [path, one] = ["POST /orders/0/return", { lines: [{ line: 0, quantity: 1 }] }];
+  const [oldKey, newKey] = [{ "idempotency-key": "old" }, { "idempotency-key": "new" }];
+  await ok(path, one, oldKey);
+  await upgrade();
+  await ok(path, one, oldKey);
+  for (const request of [path, `${path}?dryRun=true`])
+    assert.equal((await refused("field-required", request, one, newKey)).field, "location");
+  await refused("field-required", "POST /orders/0/exchange", { return: one.lines, lines: [mug] });
+  assert.deepEqual(await shelves(), [0, 1]);
+  await ok(path, { ...one, location: "north" });
+  // A restore keeps a return without its location.
+  const carried = { id: idempotencyKeyId(1), order: orderNumber(0), by: { carriedFrom: position(9_000) } };
+  world.market.submit([encodeCommand({ kind: "return-units", ...carried, ...one, restock: true })]);
+  await refused("field-required", path, one, newKey);
+  await ok(path, one);
+  assert.deepEqual(await shelves(), [2, 2]);
 });

@@ -83,12 +83,17 @@ export const orderRefusals: Views["refusals"] & Required<Pick<Views["refusals"],
   "field-required": {
     status: 422,
     meaning:
-      "Without the field that `field` names, the request has two readings that move different money. Nothing was recorded.",
+      "Without the field that `field` names, the request has two readings that move different money or goods. Nothing was recorded.",
     facts: { field: string },
     message: ({ field }) =>
-      field === "adjustments"
-        ? 'The old order has a tax, so say what applies to the new goods. Send their taxes as "adjustments", or [] if they have none.'
-        : 'A reference does not say who pays this refund. Send "paidElsewhere": false if the payment provider is to pay it, or true if the buyer gets the money in another way.',
+      ({
+        adjustments:
+          'The old order has a tax, so say what applies to the new goods. Send their taxes as "adjustments", or [] if they have none.',
+        paidElsewhere:
+          'A reference does not say who pays this refund. Send "paidElsewhere": false if the payment provider is to pay it, or true if the buyer gets the money in another way.',
+        location:
+          'These goods were shipped from several locations, so say where the returned units are now. Send that as "location".',
+      })[field],
   },
   "side-not-allowed": {
     status: 422,

@@ -316,6 +316,11 @@ export class Shelves {
     if (!line || line.open + line.shipped.length === 0) return;
     const fulfilled = line.shipped.length > 0;
     const hasLocation = fulfilled || line.kind === "Ebook";
+    const shelves = new Set(line.shipped.map(({ pieces }) => `${pieces.toSorted()}`));
+    if (shelves.size > 1) {
+      const lines = [{ line: order.lines.indexOf(line), quantity: 1, fulfilled }];
+      await this.#shop.refused("field-required", `POST /orders/${order.number}/return`, { lines });
+    }
     // Which of several parcels a unit came in is the market's choice, so such a return names its shelf.
     const isKnown = line.shipped.every(({ parcel }) => parcel === line.shipped[0]?.parcel);
     const location =
@@ -385,7 +390,12 @@ export class Shelves {
           { location: this.#any(locations) },
           { restock: false },
         ]);
-        await ok(`${path}/return`, { lines: [{ line: 0, quantity: 1, fulfilled: true }], ...way });
+        const back = { lines: [{ line: 0, quantity: 1, fulfilled: true }], ...way };
+        // The market may ask for the shelf while a mistaken parcel has another.
+        const mayAsk = mistaken.some(({ location }) => location !== real.location);
+        const { error } = await this.#shop.send(`${path}/return`, back);
+        assert.ok(error === undefined || (mayAsk && error.field === "location"), error?.message);
+        if (error) await ok(`${path}/return`, { ...back, location: real.location });
         shipped.pop();
         if (way.restock !== false)
           for (const name of names) this.#put(name, way.location ?? real.location, 1);

@@ -58,7 +58,12 @@ export const paidElsewhereFields = {
 
 export const returnFields = {
   restock: restockField,
-  location: optional(describe("The location for returned units. Default: their original location.", text)),
+  location: optional(
+    describe(
+      "The location for returned units. Default: the location that they left. It is required for part of a line that left several.",
+      text,
+    ),
+  ),
   missingAt: optional(
     describe(
       "If sold units are missing from the shelf, you write them off by recording a return with `restock: false`. This field names the location where they are missing.",
