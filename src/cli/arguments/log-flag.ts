@@ -4,6 +4,8 @@
  */
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { choice, type Flag } from "../../lib/command-line/flags.ts";
+import { isLoopback } from "../../processes/supervisor/data-directory/access-token.ts";
+import { tlsModeOf } from "../../replication/external/port/engine-options.ts";
 import {
   type EngineScheme,
   engineSchemes,
@@ -67,5 +69,14 @@ function parseUrl(name: string, given: string): LogChoice {
   const address = parseEngineUrl(text);
   // The error does not quote the address, which may contain a password.
   if (typeof address === "string") throw usageFailure(`The address in --${name} ${address}.`);
-  return { engine: address.scheme, url: text };
+  const { scheme, user, endpoints, options } = address;
+  // Unlike PostgreSQL, etcd has no login that hides the password.
+  const revealsPassword =
+    scheme === "etcd" && user && tlsModeOf(options) === "disable" && !options.has("tls");
+  if (revealsPassword && !endpoints.every(({ host }) => isLoopback(host)))
+    throw usageFailure(
+      `The address in --${name} would send etcd's password over the network unencrypted.`,
+      "Add the option tls=yes, as in etcd://USER@HOST?tls=yes. If nobody else can read that network, add tls=no.",
+    );
+  return { engine: scheme, url: text };
 }
