@@ -10,6 +10,7 @@ import {
   unusedDirectory,
   writeSuccessor,
 } from "../../src/processes/supervisor/data-directory/successor.ts";
+import type { Choice } from "../../src/recovery/plan/choices.ts";
 import { lockDirectory } from "../../src/storage/sqlite/file/directory-lock.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
 import { runRecover } from "./commands.ts";
@@ -90,20 +91,23 @@ longTest("a recovery sets the old market aside", async (t) => {
   await t.test("the old market does not come back while a moved one writes to the archive", async () => {
     const moved = { ...shop, path: join(temporaryDirectory(t), "moved") };
     renameSync(currentDataDirectory(data), moved.path);
-    await world.run(moved, ["sold", "archive"]);
-    const { choices, choose } = await runRecover(data, world.archive);
-    const choice = present(
-      choices.find(({ action }) => action === "continue"),
-      "continue",
-    );
-    let hasEnded = false;
-    const chosen = choose(choice, 600).finally(() => {
-      hasEnded = true;
-    });
-    const keepRunning = async (): Promise<void> => {
-      while (!hasEnded) await world.run(moved, ["idle", "archive"]);
-    };
-    await Promise.all([assert.rejects(chosen, /a running market still writes/), keepRunning()]);
-    assert.throws(() => currentDataDirectory(data), /aside, but/);
+    const parent = present(world.folders[0], "the first market's folder");
+    // Before its first sale, the moved market has nothing that the old one lacks.
+    for (const step of ["idle", "sold"] as const) {
+      await world.run(moved, [step, "archive"]);
+      const { choices, choose } = await runRecover(data, world.archive);
+      const isWanted = ({ action, source }: Choice): boolean =>
+        step === "sold" ? action === "continue" : source === parent.path;
+      const choice = present(choices.find(isWanted), "a choice");
+      let hasEnded = false;
+      const chosen = choose(choice, 600).finally(() => {
+        hasEnded = true;
+      });
+      const keepRunning = async (): Promise<void> => {
+        while (!hasEnded) await world.run(moved, ["idle", "archive"]);
+      };
+      await Promise.all([assert.rejects(chosen, /stays set aside, because a running market/), keepRunning()]);
+      assert.throws(() => currentDataDirectory(data), /aside, but/);
+    }
   });
 });

@@ -92,7 +92,7 @@ export async function requireChosenHistoriesStopped(
 /**
  * Guards every choice. Suppose that `recover` restored market A as B, and *set A aside*: it left a *pointer* to B's directory
  * (the file `successor`), which keeps A from starting. If the pointer no longer leads to B, then B may have been moved, and
- * still sell. B's history would be *disputed*: it has sales that A lacks, or ran after A did. This refuses if such a one grows.
+ * still sell. B's history is *related* to A's, even before its first sale. This refuses if a related or disputed one grows.
  */
 export async function requireMovedMarketStopped(
   survey: Survey,
@@ -103,8 +103,10 @@ export async function requireMovedMarketStopped(
   const isPointerBroken = followSuccessors(directory).problem !== undefined;
   if (!isPointerBroken) return;
   const readable = histories.filter(({ location }) => location in contents);
-  const disputed = readable.filter(isDisputed).map(({ location }) => location);
-  const growing = await withProgress(say, (output) => findGrowingHistory(disputed, output, quietSeconds));
+  const rivals = readable
+    .filter((each) => each.isRelated || isDisputed(each))
+    .map(({ location }) => location);
+  const growing = await withProgress(say, (output) => findGrowingHistory(rivals, output, quietSeconds));
   if (growing !== undefined)
     throw usageFailure(
       `The market in ${directory} stays set aside, because a running market still writes to ${growing}. Both would sell the same units.`,
