@@ -75,7 +75,7 @@ test("docs/operate/recovery.md keeps 7 orders after PostgreSQL comes back with 5
   // `doctor` exits with 3, because it warns that this market is open and has only one host.
   const findings = await reader.type(`${inlineCommand("operate/recovery", "doctor")} || test $? = 3`);
   assert.deepEqual(findings.match(/^\w+ +engine: .*/gm), [
-    "notice    engine: PostgreSQL has no spare synchronous standby",
+    "warning   engine: PostgreSQL has no spare standby",
   ]);
   assert.equal(await placeOrder(reader, token, "FishCo"), 7);
 });
