@@ -226,7 +226,7 @@ const faults: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
     await shop.sell();
     await shop.untilArchived();
     // If the copy starts after all, the time limit ends it.
-    assert.match(await shop.run(`timeout 60 bazaar up ${usualFlags}`, copy), /1 order.*bazaar recover/s);
+    assert.match(await shop.run(`timeout 60 bazaar up ${usualFlags}`, copy), /is a copy of .*--staging/s);
     rmSync(copy, { recursive: true });
   },
   "the settings file gets a typo": (shop) =>

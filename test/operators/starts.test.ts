@@ -5,7 +5,7 @@
  */
 
 import assert from "node:assert/strict";
-import { globSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { idempotencyKeyId, named } from "../../src/app/fixture.test-support.ts";
@@ -247,6 +247,7 @@ test("dismissing a warning about an unreadable archive does not stop `bazaar up`
   world.setUnreadable(folder, true);
   const created = world.addEmptyDirectory();
   await world.run(created, ["archive"]);
+  assert.equal(await up(created), "started");
   assert.match(await readWarningTitles(created), /was not checked/);
   await acknowledgeWarnings(openArchiveNotes(created.path));
   await runArchiveComparison(created.path, world.archive);
@@ -292,6 +293,41 @@ test("`up` warns about a missing archive at every start, even if the operator ha
   renameSync(`${world.archive}-away`, world.archive);
   await runArchiveComparison(market.path, world.archive);
   assert.equal(await readWarningTitles(market), "");
+});
+
+test("files that were put back start only with their archive, or if the operator insists", async (t) => {
+  const { world, market, id, snapshot, up } = await setUpArchivedMarket(t);
+  await world.run(market, ["sold", "archive"]);
+  writeFileSync(join(snapshot.path, "archive"), world.archive);
+  renameSync(world.archive, `${world.archive}-away`);
+  const insist = `start once with --ignore-archived ${id}`;
+  assert.match(await up(snapshot), new RegExp(`were copied.*does not exist.*not started.*${insist}`, "s"));
+  assert.match(`${await stoppedMarketAdvice(snapshot.path, [])}`, /were copied/);
+  assert.match((await runRecover(snapshot.path, world.archive)).text, /were copied.*A start is refused/s);
+  mkdirSync(world.archive);
+  assert.match(await up(snapshot), /has nothing of this market/, "an empty mount point");
+  assert.equal(await up(world.copy(snapshot), [], temporaryDirectory(t)), "started", "another --archive");
+  assert.equal(await up(market), "started", "the files that ran last");
+  renameSync(market.path, `${market.path}-moved`);
+  assert.equal(await up({ ...market, path: `${market.path}-moved` }), "started", "renamed files");
+
+  const old = world.copy(snapshot);
+  await writeNote(openArchiveNotes(old.path), "start.json", { location: world.archive, ignored: [] });
+  assert.equal(await up(old), "started", "1.0 has not identified its files");
+  assert.deepEqual([await up(snapshot, [id]), await up(snapshot)], ["started", "started"]);
+  rmSync(world.archive, { recursive: true });
+  renameSync(`${world.archive}-away`, world.archive);
+  assert.match(await up(snapshot, [id]), / 1 order until/, "the id gives up no order");
+});
+
+test("an empty directory becomes a new market only if the archive can be read, or is new", async (t) => {
+  const { world, folder, id, up } = await setUpArchivedMarket(t);
+  const empty = world.addEmptyDirectory();
+  assert.match(await up(empty, [], `${world.archive}-mount/shop`), /No new market.*is mounted/s);
+  world.setUnreadable(folder, true);
+  assert.match(await up(empty), new RegExp(`No new market.*add --ignore-archived ${id}`, "s"));
+  assert.equal(await up(empty, [id]), "started");
+  assert.equal(await up(empty, [], `${world.archive}-new`), "started");
 });
 
 test("`up` still honours an operator's decision, recorded by Bazaar 0.4, to start a market without some of its archived orders", async (t) => {

@@ -241,7 +241,8 @@ export class OperatorWorld {
     meanwhile?: () => Promise<unknown>,
   ): Promise<string | undefined> {
     const { path } = directory;
-    const refusal = await findStartupRefusal(path, this.archive, ignored);
+    const insisted = await this.#insistOnStart(path, ignored);
+    const refusal = insisted.refusal;
     this.trace.push(
       `${[relative(this.#root, path), ...ignored].join(" ignoring ")}: ${refusal ?? steps.join(", ")}`,
     );
@@ -261,7 +262,7 @@ export class OperatorWorld {
       const { lacking, repeatable } = await this.#ledger.audit(office);
       if (refusal !== undefined) this.#assertRefusalJustified(directory, lacking);
       else {
-        await this.#assertStartIsSafe(directory, lacking, repeatable);
+        await this.#assertStartIsSafe(directory, lacking, repeatable, insisted.ids);
         await this.#runSteps(office, directory, possible, meanwhile);
       }
     } finally {
@@ -269,6 +270,18 @@ export class OperatorWorld {
     }
     putBack?.();
     return refusal;
+  }
+
+  /** Starts again with the `ids` that `up` names if it cannot compare a copy, or a new market, with the archive. */
+  async #insistOnStart(path: string, ignored: readonly string[]) {
+    const refusal = await findStartupRefusal(path, this.archive, ignored);
+    const ids = refusal?.match(/(?<=(?:once with|add) --ignore-archived )\w+/g) ?? [];
+    if (ids.length === 0) return { refusal, ids };
+    const isAway = (id: string): boolean =>
+      this.folders.some((each) => each.isHidden && basename(each.path) === id) ||
+      globSync(`${this.archive}/${id}/log/*/*/*`).length === 0;
+    assert.ok(ids.every(isAway), `a readable archive holds up the start: ${refusal}`);
+    return { refusal: await findStartupRefusal(path, this.archive, [...ignored, ...ids]), ids };
   }
 
   /**
@@ -280,7 +293,10 @@ export class OperatorWorld {
     pick: (choices: readonly Choice[]) => Choice | undefined,
     steps: readonly Step[] = [],
   ): Promise<DataDirectory> {
-    const { choices, histories, choose } = await runRecover(refused.path, this.archive);
+    // Only with these is a new market offered beside unreadable folders.
+    const hidden = this.folders.filter(({ isHidden }) => isHidden && !containsCluster(refused.path));
+    const ignored = hidden.map(({ path }) => basename(path));
+    const { choices, histories, choose } = await runRecover(refused.path, this.archive, { ignored });
     const choice = pick(choices);
     assert.ok(choice, `a choice among ${JSON.stringify(choices)}`);
     this.trace.push(`${relative(this.#root, refused.path)}: ${JSON.stringify(choice)}`);
@@ -391,12 +407,14 @@ export class OperatorWorld {
     directory: DataDirectory,
     lacking: ReadonlySet<RealWorldEvent>,
     repeatable: ReadonlySet<RealWorldEvent>,
+    insistedOn: readonly string[],
   ): Promise<void> {
     const warnings = JSON.stringify([
       ...(await readUnacknowledgedWarnings(openArchiveNotes(directory.path))),
     ]);
     for (const folder of this.folders) {
-      if (folder.isHidden && warnings.includes(folder.path)) continue;
+      if (folder.isHidden && (warnings.includes(folder.path) || insistedOn.includes(basename(folder.path))))
+        continue;
       const fact = unexcusedEvents(directory, folder, (each) => lacking.has(each)).find((each) =>
         repeatable.has(each),
       );

@@ -180,7 +180,7 @@ export const marketSubcommands = {
       ),
       "ignore-archived": texts(
         "ID",
-        "start even though the archive has orders, under the market id ID, that this market lacks. Write ID@INDEX to ignore only the orders up to the log entry INDEX; may be repeated",
+        "start even though the archive has orders, under the market id ID, that this market lacks. Write ID@INDEX to ignore only the orders up to the log entry INDEX. The market's own id lets copied data start while the archive is away; may be repeated",
       ),
       data,
     },

@@ -9,6 +9,7 @@ import { requiresToken } from "../../processes/supervisor/data-directory/access-
 import { readCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { archiveConfigFromFlags } from "./archive-flags.ts";
+import { refuseCopyBesideOriginal } from "./copied-data.ts";
 import { requestedMarket, requireChosenAccess } from "./own-market.ts";
 import { asksForTraces } from "./trace-variables.ts";
 import {
@@ -70,6 +71,7 @@ export async function validateUpFlags(flags: FlagsOf<"up">, directory: string): 
   runSettingsFromFlags(flags);
   const market = await requestedMarket(flags, directory);
   requireAccessFlags(flags, directory, market);
+  await refuseCopyBesideOriginal(directory);
   (await openCertificateFiles(flags))?.close();
   readCluster(directory, {
     isStandalone: flags.standalone,

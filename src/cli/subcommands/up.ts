@@ -37,6 +37,7 @@ import {
   startWarnings,
   warmUpAndReport,
 } from "../startup/announce-start.ts";
+import { refuseCopyBesideOriginal } from "../startup/copied-data.ts";
 import { applyCourseFlags } from "../startup/course-flags.ts";
 import { findCurrentData } from "../startup/find-current-data.ts";
 import {
@@ -97,6 +98,7 @@ export async function run(
   const runSettings = runSettingsFromFlags(flags);
   try {
     requireAccessFlags(flags, directory, market);
+    await refuseCopyBesideOriginal(directory);
   } catch (error) {
     await failStart(error);
   }

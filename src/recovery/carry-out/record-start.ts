@@ -9,7 +9,11 @@ import { readStartNote, writeStartNote } from "../../storage/archive/comparison/
 import { changeWarning, withdrawChangeWarnings } from "../../storage/archive/comparison/other-changes.ts";
 import { recordFinding, warningForFinding } from "../../storage/archive/comparison/record-findings.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
-import { deleteArchiveNotes, openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
+import {
+  deleteArchiveNotes,
+  ensureFilesId,
+  openArchiveNotes,
+} from "../../storage/archive/shipping/local-notes.ts";
 import { storeAccepted } from "../survey/accepted-losses.ts";
 import type { Survey } from "../survey/survey.ts";
 
@@ -44,9 +48,7 @@ export async function recordStart(
     for (const finding of findings) await recordFinding({ notes, location }, finding, isStart);
     // End the warnings about missing changes that the operator now ignores.
     await withdrawChangeWarnings(notes, findings, ignored);
-    // The start note tells `doctor` and the next start which archive this start has used.
-    const note = { location, ignored, data: start.data };
-    if (!isDeepStrictEqual(await readStartNote(notes), note)) await writeStartNote(notes, note);
+    await noteStart(start.data, location, ignored);
   } catch (error) {
     if (!(error instanceof ArchiveFailure)) throw error;
     // Normally the replicas print the warnings, from the notes. Without notes, they must be printed here.
@@ -57,6 +59,15 @@ export async function recordStart(
     const warnings = findings.flatMap((each) => changeWarning(each) ?? warningForFinding(each) ?? []);
     for (const { title, meaning } of warnings) warn(`The archive ${title}. ${meaning}`);
   }
+}
+
+/** Tells `doctor` and the next start which archive and which files this start has used. Rejects with `ArchiveFailure`. */
+export async function noteStart(data: string, location: string, ignored: readonly string[]): Promise<void> {
+  const [notes, note] = [
+    openArchiveNotes(data),
+    { location, ignored, data, filesId: await ensureFilesId(data) },
+  ];
+  if (!isDeepStrictEqual(await readStartNote(notes), note)) await writeStartNote(notes, note);
 }
 
 /**

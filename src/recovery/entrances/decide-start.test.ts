@@ -4,7 +4,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { MockS3 } from "../../storage/archive/objects/mock-s3.test-support.ts";
-import { openArchiveNotes, readUnacknowledgedWarnings } from "../../storage/archive/shipping/local-notes.ts";
 import { decideStart } from "./decide-start.ts";
 
 /** Creates an empty data directory, and a mock S3 bucket that contains an earlier market's archive. */
@@ -20,7 +19,7 @@ async function setUpArchivedMarket(t: TestContext) {
   process.env = s3.environment;
   s3.stored.set(`${"a".repeat(32)}/market.json`, Buffer.from(`{"market":"stocks"}`));
   const start = { data, location: "s3://shop", name: "stocks", ignored: [] };
-  return { s3, data, up: () => decideStart(start, undefined, assert.fail) };
+  return { s3, up: () => decideStart(start, undefined, assert.fail) };
 }
 
 test("`up` finds an earlier market in the archive and refuses to create a new one, even if S3 answers 503 for a second", async (t) => {
@@ -33,11 +32,9 @@ test("`up` finds an earlier market in the archive and refuses to create a new on
   await assert.rejects(up(), /No new market was created/);
 });
 
-test("if S3 lists an archived market but denies read access to it, `up` starts anyway and records a warning", async (t) => {
-  const { s3, data, up } = await setUpArchivedMarket(t);
+test("if S3 lists an archived market but denies read access to it, `up` creates no market", async (t) => {
+  const { s3, up } = await setUpArchivedMarket(t);
   s3.fault = ({ method }) =>
     method === "GET" ? { kind: "refused", status: 403, code: "AccessDenied" } : undefined;
-  await up();
-  const [warning] = (await readUnacknowledgedWarnings(openArchiveNotes(data))).values();
-  assert.match(`${warning?.meaning}`, /a{32} could not be compared at the last attempt: .*403/);
+  await assert.rejects(up(), /a{32} cannot be compared with the market: .*403.*\nNo new market was created/);
 });

@@ -98,6 +98,8 @@ export interface Facts {
   /** `short-of-log`: the archive ends before the first entry that the log still has. */
   readonly archive: "none" | "unreadable" | "short-of-log" | "read";
   readonly histories: readonly History[];
+  /** Whether the disk's files are a copy of those that last ran, and the archive that could show their age is away. */
+  readonly isUncheckedCopy?: boolean;
   /** What each readable source holds. Empty except for `recover`. */
   readonly contents: Readonly<Record<string, Contents>>;
   /** Whether `--join` and `--auto-restore` were given. */

@@ -79,9 +79,12 @@ const laws: Record<string, (facts: Facts, plan: Plan) => readonly [boolean, bool
     plan.step === "create" || plan.choices.some(({ action }) => action === "create"),
     hasNoMarket(facts) && facts.mayCreate,
   ],
-  "--auto-restore creates a market only with --join, after reading the whole archive": (facts, { step }) => [
-    step === "create" && facts.autoRestores,
-    facts.joins && facts.archive !== "unreadable" && !has(facts, "unchecked"),
+  "a market is created only after reading the whole archive, and by --auto-restore only with --join": (
+    facts,
+    { step },
+  ) => [
+    step === "create",
+    (facts.joins || !facts.autoRestores) && facts.archive !== "unreadable" && !has(facts, "unchecked"),
   ],
   "only --auto-restore changes data unasked, and it replaces no market": (facts, { step }) => [
     step === "restore" || step === "rebuild",
@@ -159,6 +162,16 @@ test("the plan keeps its laws for every combination of facts", () => {
     }
   }
   assert.deepEqual([combinations.length, [...unused]], [60_000, []]);
+});
+
+test("a copy that the archive cannot check sells only as a host of a running market", () => {
+  for (const facts of combine<Facts>({
+    ...values,
+    disk: ["intact"],
+    contents: [{}],
+    isUncheckedCopy: [true],
+  }))
+    assert.equal(sells(planRecovery(facts)), facts.log === "running", JSON.stringify(facts));
 });
 
 test("of all combinations, --replaces seals only a stopped log whose requests the source has", () => {

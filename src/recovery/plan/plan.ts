@@ -24,6 +24,7 @@ export interface Plan {
     | "log-lost" // The log is gone, or lacks entries that a database has.
     | "missing-sales"
     | "successor-ran"
+    | "unchecked-copy" // See `Facts.isUncheckedCopy`.
     | "no-database"
     | "no-majority" // Too few replicas have the log to elect a leader.
     | "unconfirmed"; // The archive is unreadable, or ends before the log begins.
@@ -70,6 +71,8 @@ function planStart(facts: Facts): Plan {
   if (histories.some(isDisputed))
     return { step: log === "running" ? "start" : "refuse", reason: dispute, choices };
   if (log === "running") return { step: "start", choices: [] };
+  // Files that ran last start without their archive, so that its outage does not prevent an unattended restart.
+  if (facts.isUncheckedCopy) return { step: "refuse", reason: "unchecked-copy", choices: [] };
   const isUnconfirmed = archive === "unreadable" || archive === "short-of-log";
   if (disk === "intact")
     return { step: "start", ...(isUnconfirmed && { reason: "unconfirmed" }), choices: [] };
@@ -86,8 +89,8 @@ function planWithoutMarket(facts: Facts): Plan {
   const restores = offerRestores(facts);
   // A host that joins never restores by itself: that would silently drop the lost log's last orders.
   if (autoRestores && !joins) return { step: "restore", choices: restores };
-  // With `--auto-restore`, the operator expects a market in the archive, and an unread part may hold that market.
-  const archiveMayHideMarket = autoRestores && isPartlyUnread(facts);
+  // The directory may be empty because the data was lost, and an unread part of the archive may hold that market.
+  const archiveMayHideMarket = isPartlyUnread(facts);
   if (histories.some(isDisputed)) {
     const creation = mayCreate && !archiveMayHideMarket ? [offerWithoutRestore(facts, "create")] : [];
     return { step: "refuse", reason: "missing-sales", choices: [...restores, ...creation] };

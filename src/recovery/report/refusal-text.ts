@@ -31,6 +31,11 @@ function listMissingSales({ findings, earlier }: Survey): string {
   return ["", ...related, formatMarketList(unrelated)].join("\n").trimEnd();
 }
 
+const describeUnchecked = ({ findings }: Survey): string | undefined =>
+  findings.flatMap(({ location, verdict }) =>
+    verdict.kind === "unchecked" ? `${location} cannot be compared with the market: ${verdict.reason}.` : [],
+  )[0];
+
 /** Says what is wrong, followed by any advice. */
 export function explainReason(
   survey: Survey,
@@ -82,6 +87,12 @@ export function explainReason(
         `The market at this address was restored to ${facts.histories.find(isDisputed)?.location}, and the restored one has run since. Both would sell the same units.`,
         elsewhereAdvice,
       ];
+    case "unchecked-copy":
+      return [
+        `The files in ${data} were copied since the market's last start, and only the archive can show whether they lack orders.\n${describeUnchecked(survey) ?? `${archive} has nothing of this market.`}`,
+        "Check --archive, and that its volume is mounted.",
+        `If you are sure that no newer data exists, start once with --ignore-archived ${existingMarket?.file.cluster}.`,
+      ];
     case "no-majority":
       return [
         `Too few replicas in ${data} still have their log, so no leader can be elected. The remaining ones may lack the last orders.`,
@@ -96,11 +107,8 @@ export function explainReason(
         formatRecoveryAdvice(lostDatabases, { ...deploymentOf(settings), skipsRecover: omitsRecoverAdvice }),
       ];
     case "unconfirmed": {
-      const [comparisonProblem] = findings.flatMap(({ location, verdict }) =>
-        verdict.kind === "unchecked"
-          ? `${location} cannot be compared with the market: ${verdict.reason}.`
-          : [],
-      );
+      const comparisonProblem = describeUnchecked(survey);
+      const unread = existingMarket ? [] : facts.histories.filter(({ verdict }) => verdict === "unchecked");
       // An unmounted volume looks like an empty archive. So the archive must have been listed, and have shown a history.
       // The finding `of` the "archive" concerns that listing, and is "clear" if the listing worked.
       const couldListFolders = findings.some(
@@ -115,6 +123,7 @@ export function explainReason(
         isMounted
           ? `${quoteCommand("restore", "--check")} with that folder shows what is damaged or missing.`
           : "Check --archive, and that its volume is mounted.",
+        ...unread.map(({ accept }) => `If ${accept} is not your market, add --ignore-archived ${accept}.`),
       ];
     }
     default:

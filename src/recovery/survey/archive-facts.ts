@@ -14,12 +14,13 @@ import { lastArchivedIndex, lastArchivedTimeMs } from "../../storage/archive/mai
 import { DirectoryObjects } from "../../storage/archive/objects/directory-objects.ts";
 import { openArchiveWithTimeout } from "../../storage/archive/objects/impatient-archive.ts";
 import { ArchiveFailure, objectsInFolder } from "../../storage/archive/objects/objects.ts";
-import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
+import { identifyFiles, openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import type { Facts, History } from "../plan/facts.ts";
 import { findLocationChange, isYetToBeCreated } from "./archive-location.ts";
 import type { Survey } from "./survey.ts";
 
-type ArchiveFacts = Pick<Survey, "findings" | "earlier" | "movedFrom"> & Pick<Facts, "archive" | "histories">;
+type ArchiveFacts = Pick<Survey, "findings" | "earlier" | "movedFrom"> &
+  Pick<Facts, "archive" | "histories" | "isUncheckedCopy">;
 
 /** Reads from a folder that does not exist, and so finds no notes. */
 const emptyNotes = (data: string) => objectsInFolder(new DirectoryObjects(data), "no-notes.tmp/");
@@ -44,11 +45,8 @@ export async function examineArchive(
     await compareArchive({ ...common, storage: openArchiveWithTimeout(at), location: at });
   const paths = { data, location };
   const marketId = localData?.origin.cluster;
-  const { previousArchive, movedFrom } = await findLocationChange(
-    paths,
-    await readStartNote(notes),
-    marketId,
-  );
+  const lastStart = await readStartNote(notes);
+  const { previousArchive, movedFrom } = await findLocationChange(paths, lastStart, marketId);
   const findings = (await isYetToBeCreated(paths)) ? [] : await compare(location);
   // A newly configured archive contains no sales yet, so the previous archive is checked one last time.
   const previousFindings =
@@ -57,7 +55,29 @@ export async function examineArchive(
   const histories = [...findings, ...previousFindings]
     .filter(({ of }) => of !== "archive")
     .map((finding) => toHistory(finding, successorsThatRanLater.includes(finding)));
-  return { archive, histories, findings, earlier: previousFindings, movedFrom };
+  // With the market's own id in `--ignore-archived`, the operator says that this copy is the newest.
+  const mayBeOutdated =
+    survey.facts.disk === "intact" &&
+    lastStart?.filesId !== undefined &&
+    lastStart.filesId !== (await identifyFiles(data)) &&
+    !start.ignored.includes(marketId ?? "");
+  const isUncheckedCopy =
+    mayBeOutdated &&
+    (archive === "unreadable" || (lastStart.location === location && (await lacksOwnLog(findings))));
+  return {
+    archive,
+    histories,
+    findings,
+    earlier: previousFindings,
+    movedFrom,
+    ...(isUncheckedCopy && { isUncheckedCopy }),
+  };
+}
+
+/** Whether the market's folder is empty, as it is under the mount point of a volume that is not mounted. */
+async function lacksOwnLog(findings: readonly ComparisonFinding[]): Promise<boolean> {
+  const objects = findings.find(({ of }) => of === "own")?.objects;
+  return objects !== undefined && (await listArchiveEnd(objects, 0).then(lastArchivedIndex, () => 0)) === 0;
 }
 
 /** A *successor* is a market that was restored from the local one. `isForked` says that the local log has left the history. */

@@ -72,16 +72,17 @@ export function examineSources(
     // A choice gives up each history to the log index listed here. Listing before counting ensures that no uncounted sale
     // is given up.
     const endsByLocation = isThorough && archiveLocation ? await listHistoryEnds(archiveLocation) : undefined;
-    const { archive, histories, ...archiveDetails } = await examineArchive(
+    const { archive, histories, isUncheckedCopy, ...archiveDetails } = await examineArchive(
       { ...basic, ignored },
       localData,
       isThorough,
     );
-    // A disputed history, such as one with sales that the market lacks, is a reason to refuse only if no host runs the
-    // market yet.
-    const needsRunningCheck = isThorough || histories.some(isDisputed);
+    // A disputed history, such as one with sales that the market lacks, and an unchecked copy are reasons to refuse
+    // only if no host runs the market yet.
+    const needsRunningCheck = isThorough || isUncheckedCopy || histories.some(isDisputed);
     const facts: Facts = {
       ...{ ...basic.facts, archive, histories, disk: diskStatus },
+      ...(isUncheckedCopy && { isUncheckedCopy }),
       log: needsRunningCheck && (await isMarketRunning()) ? "running" : basic.facts.log,
       lacksMajority: caller !== "up" && (await lacksMajority(basic)),
     };

@@ -159,15 +159,25 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   // warning, and outdated-data.test.ts checks that the archive is read again later.
   if (isFullDepth) {
     await t.test(
-      "a new market that started while its archive was unreadable warns of overselling when it later finds another market's orders there",
+      "a new market that started while its archive was not mounted warns of overselling when it later finds another market's orders there",
       async (t) => {
         const mount = market.file("mount");
-        const second = await startMarket(t, { standalone: true, words: ["--archive", join(mount, "shop")] });
+        const options = { standalone: true, words: ["--archive", join(mount, "shop")] };
+        await assert.rejects(startMarket(t, options), /No new market was created/);
+        // Under an empty mount point, the archive looks like a new one.
+        mkdirSync(mount);
+        const second = await startMarket(t, options);
+        await second.stop();
+        rmSync(join(mount, "shop"), { recursive: true });
+        await second.up();
         await eventually("the warning", () => /was not checked for sales/.test(second.supervisorOutput));
         await placeOrder(second);
-        mkdirSync(mount);
         renameSync(copyOfArchive(), join(mount, "shop"));
-        await eventually("the alarm", () => /may be sold twice/.test(second.supervisorOutput), 90_000);
+        await eventually(
+          "the alarm",
+          () => /so units may be sold twice/.test(second.supervisorOutput),
+          90_000,
+        );
         assert.match((await second.run("doctor")).stdout, new RegExp(`may be sold twice\\n.*${id}`));
       },
     );

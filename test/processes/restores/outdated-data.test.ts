@@ -11,6 +11,7 @@ import { call, dataOf } from "../../../lab/harness/http.ts";
 import type { Market } from "../../../lab/harness/market.ts";
 import { bazaar } from "../../../lab/harness/processes.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
+import { refuseCopyBesideOriginal } from "../../../src/cli/startup/copied-data.ts";
 import { fullTest } from "../../../src/lib/depth.test-support.ts";
 import { readCluster } from "../../../src/processes/supervisor/data-directory/data-directory.ts";
 import { decideStart } from "../../../src/recovery/entrances/decide-start.ts";
@@ -57,14 +58,26 @@ async function createOutdatedSnapshot(market: Market, atSnapshot?: () => void): 
 test("a market refuses to start from a data directory that lacks orders which its archive has", async (t) => {
   const archive = temporaryDirectory(t);
   const options = { standalone: true, words: ["--archive", archive] };
+  const unreadable = join(archive, "a".repeat(32), "market.json");
   const market = await startMarket(t, options);
   await createOutdatedSnapshot(market);
+
+  await t.test("a copy does not start beside its original, even without the archive", async () => {
+    const { code, stderr } = await bazaar("up", "--data", market.file("snapshot"), "--port", "0");
+    assert.equal(code, 2);
+    assert.match(stderr, /snapshot is a copy of .*--staging.*rename or delete/s);
+    symlinkSync(market.data, market.file("link"));
+    await refuseCopyBesideOriginal(market.file("link"));
+  });
 
   await t.test(
     "an outdated copy of the data directory is refused, and `recover` restores every order",
     async () => {
       renameSync(market.data, market.file("old"));
       renameSync(market.file("snapshot"), market.data);
+      renameSync(archive, `${archive}.away`);
+      assert.match(await assertStartRefused(market), /were copied since the market's last start/);
+      renameSync(`${archive}.away`, archive);
       const said = await assertStartRefused(market);
       assert.match(said, new RegExp(`${market.clusterName}  1 order until 2`));
       const words = ["--data", market.data, "--standalone", ...options.words];
@@ -101,12 +114,29 @@ test("a market refuses to start from a data directory that lacks orders which it
       replaceDirectory(market.data, market.file("old"));
       const said = await assertStartRefused(market);
       assert.match(said, new RegExp(`${successor}  1 order until 2`));
+      // For the next subtest, which needs no start of its own.
+      mkdirSync(join(unreadable, ".."));
+      symlinkSync(unreadable, unreadable);
       await market.up({
         ...options,
         words: [...options.words, "--ignore-archived", successor],
       });
+    },
+  );
+
+  await t.test(
+    "an unreadable folder in the archive is the only warning in `status`, `doctor` and the metrics, until it can be checked",
+    async () => {
+      await waitForArchiveReport(
+        market,
+        ({ isRestorable, warnings }) => isRestorable && warnings?.length === 1,
+      );
+      for (const subcommand of ["status", "doctor"])
+        assert.match((await market.run(subcommand)).stdout, /was not checked for sales/);
+      assert.match((await call(`${market.url}/metrics`)).body, /^bazaar_archive_warnings\S* 1$/m);
+      rmSync(unreadable);
+      await waitForArchiveReport(market, ({ warnings }) => warnings?.length === 0);
       assert.deepEqual((await waitUntilArchiveCaughtUp(market)).warnings, []);
-      await market.stop();
     },
   );
 });
@@ -118,11 +148,14 @@ fullTest(
     const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
     await waitUntilArchiveCaughtUp(market);
     await market.stop();
+    // The copy cannot see its original, as on another machine.
+    renameSync(market.data, market.file("away"));
     const copy = await startMarket(t, {
       standalone: true,
       words: ["--archive", archive],
-      prepare: (data) => cpSync(market.data, data, { recursive: true }),
+      prepare: (data) => cpSync(market.file("away"), data, { recursive: true }),
     });
+    renameSync(market.file("away"), market.data);
     await market.up({ standalone: true });
     for (const each of [copy, copy, market, market, market, market]) await placeOrder(each);
     await waitUntilArchiveCaughtUp(copy);
@@ -136,20 +169,6 @@ fullTest(
     for (const history of [/ 4 orders/, / 2 orders/]) assert.match(stderr, history);
   },
 );
-
-test("an unreadable folder in the archive causes a warning in `status`, `doctor` and the metrics until the folder can be checked", async (t) => {
-  const archive = temporaryDirectory(t);
-  const unreadable = join(archive, "a".repeat(32), "market.json");
-  mkdirSync(join(unreadable, ".."));
-  symlinkSync(unreadable, unreadable);
-  const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
-  await waitForArchiveReport(market, ({ isRestorable, warnings }) => isRestorable && warnings?.length === 1);
-  for (const subcommand of ["status", "doctor"])
-    assert.match((await market.run(subcommand)).stdout, /was not checked for sales/);
-  assert.match((await call(`${market.url}/metrics`)).body, /^bazaar_archive_warnings\S* 1$/m);
-  rmSync(unreadable);
-  await waitForArchiveReport(market, ({ warnings }) => warnings?.length === 0);
-});
 
 test("a data directory with a lagging or empty replica is not refused as outdated if another replica has all archived orders", async (t) => {
   const archive = temporaryDirectory(t);

@@ -325,6 +325,7 @@ fullTest(
     await operator.run("backup", ofFork);
     await refuses(/is in use/, archiveDirectory);
     await operator.stop();
+    rmSync(operator.data, { recursive: true });
     operator.data = snapshot;
     await refuses(/the log ends at entry \d+ already/, ofFork);
     await operator.up("--standalone");
@@ -403,6 +404,7 @@ for (const copies of isFullDepth ? ([1, 3] as const) : []) {
     const operator = await Operator.withPreparedMarket(t, { copies, isCompacted: true });
     const flags = copies === 1 ? "--standalone" : "";
     cpSync(operator.data, join(disk.path, "data"), { recursive: true });
+    rmSync(operator.data, { recursive: true });
     operator.data = join(disk.path, "data");
     await operator.up(flags);
     assert.ok(await operator.placeOrders());

@@ -14,6 +14,8 @@ export interface StartNote {
   readonly ignored: readonly string[];
   /** The absolute path that the data directory had at that start. Absent up to 0.9. */
   readonly data?: string;
+  /** What `identifyFiles` returned at that start. Absent up to 1.0. */
+  readonly filesId?: string | undefined;
 }
 
 export const readStartNote = (notes: MarketObjects): Promise<StartNote | undefined> =>

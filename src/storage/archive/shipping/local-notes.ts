@@ -2,16 +2,37 @@
  * A host's *notes* about its archive: small JSON files in the data directory, shared by the host's processes. The notes
  * survive both a restart and the loss of the archive.
  */
+import { stat } from "node:fs/promises";
+import { join } from "node:path";
 import type { ArchiveLosses, ArchiveWarning } from "../../../protocol/archive.ts";
 import { DirectoryObjects } from "../objects/directory-objects.ts";
 import { ArchiveFailure, listKeys, type MarketObjects, objectsInFolder } from "../objects/objects.ts";
 import { writeAcceptedLoss } from "./accepted.ts";
 
+const notesFolder = "archive-notes/";
+const identityKey = "identity";
 const warningsFolder = "warnings/";
 const lossesNoteKey = "acknowledged-losses.json";
 
 export const openArchiveNotes = (data: string): MarketObjects =>
-  objectsInFolder(new DirectoryObjects(data), "archive-notes/");
+  objectsInFolder(new DirectoryObjects(data), notesFolder);
+
+/**
+ * Returns an id that a data directory keeps when it is renamed, and that no copy of its files has: the inode of an empty
+ * note, with its birth time, because inodes are reused. A snapshot of the whole disk keeps the id.
+ */
+export const identifyFiles = (data: string): Promise<string | undefined> =>
+  stat(join(data, notesFolder, identityKey), { bigint: true }).then(
+    ({ ino, birthtimeNs }) => `${ino}@${birthtimeNs}`,
+    () => undefined,
+  );
+
+/** Like `identifyFiles`, but first creates the note if it is missing. */
+export async function ensureFilesId(data: string): Promise<string | undefined> {
+  if ((await identifyFiles(data)) === undefined)
+    await openArchiveNotes(data).put(identityKey, new Uint8Array(0));
+  return await identifyFiles(data);
+}
 
 /**
  * Deletes all archive notes in a data directory. Use it on a directory without a market, where an interrupted start may
