@@ -86,6 +86,7 @@ export async function findColumnDoubts(table: ItemTable, options: ItemFileOption
     ...(isStockJob && !job.answers.has("quantity") ? quantityDoubts(header, options) : []),
     ...unclearNumberColumns(header, currency).map((one): ItemDoubt => ({ ...one, reason: "heading" })),
     ...(isExport(header) ? [] : [...cellDoubts(header), ...locationDoubts(header, options)]),
+    ...(isExport(header) || changesOnlyStock(job) ? [] : productDoubts(header)),
   ];
   return [...(await confirmDoubts(table, mapping, possible)), ...(await skuDoubts(table, options))];
 }
@@ -95,6 +96,14 @@ const priceDoubts = ({ mapping, headings }: TableHeader): ItemDoubt[] =>
   mapping.rivals
     .filter(({ field, first }) => field === "price" && headingKey(headings[first] ?? "") === "saleprice")
     .map(({ field, index }) => ({ index, field, reason: "rival" }));
+
+/** Beside the names, and without options, `Product` may as well have categories or descriptions. */
+function productDoubts({ columns, mapping: { byField } }: TableHeader): ItemDoubt[] {
+  const index = columns.get("product");
+  if (index === undefined || !columns.has("name") || byField.has("options") || byField.has("productTerms"))
+    return [];
+  return [{ index, field: "product", reason: "products", when: [(cells) => !!cells[index]] }];
+}
 
 /** In a delivery or a count: each further column that may have the units, if its numbers differ from those read. */
 function quantityDoubts(header: TableHeader, { job }: ItemFileOptions): ItemDoubt[] {

@@ -269,7 +269,7 @@ test("a `product` column is read as the item's name, unless the file also has a 
   const options = [{ name: "size", value: "42" }];
   assert.deepEqual(await first("Product\nAir\n"), { name: "Air" });
   assert.deepEqual(await first("product,name,options\nAir,Big,\n"), { name: "Big", product: "Air" });
-  assert.deepEqual(await first("product,name\nAir,Big\n"), { name: "Big", product: "Air" });
+  assert.match(await firstProblem("product,name\nAir,Big\n"), /"product", may name the products/);
   assert.deepEqual(await first("product,name,Size\nAir,Big,42\n"), {
     name: "Big",
     product: "Air",

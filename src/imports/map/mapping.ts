@@ -31,6 +31,7 @@ export const doubtReasons = {
   skus: "has skus of your items",
   locations: "may name locations",
   variants: "may tell variants apart, which a name alone does not",
+  products: "may name the products of which the items are variants",
   heading: "has a heading that may mean cents, another currency or several units",
   cells: "has cells that do not fit its heading",
 } as const;

@@ -228,6 +228,8 @@ export async function planChanges(
       findings.add(
         finding.unknownItem`The delivery has no units of a known item. Check its skus and quantities.`,
       );
+    if (isOwnCountSheet(context) && !survey.hasCounts && findings.problemCount === 0)
+      findings.add(finding.invalidValue`The count sheet has no counts. Fill in its column "counted".`);
     await writer.finish();
   }
 

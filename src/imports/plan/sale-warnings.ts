@@ -28,6 +28,8 @@ export function warnOfSaleChanges(change: ItemChange, { file, findings }: PlanCo
   const { item, edit, line } = change;
   if (edit.priceMinor === 0) warn("The price falls to 0, so the item is given away.");
   for (const [term, text] of removedTermWarnings) if (edit.terms?.[term] === null) warn(text);
+  if (edit.terms?.retired === null && item.terms?.hidden && edit.terms.hidden !== null)
+    warn('The item stays hidden from buyers. To show it, import "no" in a column "hidden".');
   // `volume` omits the units that were sold inside bundles.
   const wasSold = item.volume > 0 || item.supplied > onHand(item);
   if (!edit.terms?.requiresShipping || !wasSold || requiresShipping(item)) return;

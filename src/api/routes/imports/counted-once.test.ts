@@ -16,6 +16,10 @@ test("a count sheet does not undo what has left or arrived since its export", as
   await importSuccessfully(world, "name,sku,price,quantity\nMug,M,5,20\nCup,C,5,20");
   const blank = await (await fetch(`${world.url}/stocks?format=csv&countSheet=true`)).text();
   const sheet = blank.replace("Mug,default,20,", "$&20").replace("Cup,default,20,", "$&19");
+  const misplaced = blank.replace("Mug,default,20,", "Mug,default,19,");
+  assert.partialDeepStrictEqual(await problemsWithDefaults(world, misplaced, "?job=count"), [
+    { code: "invalid-value" },
+  ]);
   await world.post("/orders", { name: "Mug", quantity: 2, type: "buy" });
   assert.partialDeepStrictEqual(await problemsWithDefaults(world, sheet, "?job=count"), [
     { code: "moved-stock", facts: { item: "Mug", before: 20, now: 18 } },

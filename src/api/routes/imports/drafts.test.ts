@@ -5,7 +5,7 @@ import {
   startWorldForTest,
   type World,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import { allItems, exportItemsText, importSuccessfully } from "./import.test-support.ts";
+import { allItems, exportItemsText, importSuccessfully, importWarnings } from "./import.test-support.ts";
 
 /** For each imported item, in the order of their ids: which of `retired` and `hidden` it has. */
 async function statesOf(world: World): Promise<readonly string[]> {
@@ -93,6 +93,7 @@ test("a draft stays hidden if a file says nothing of it, and Bazaar's export of 
   assert.partialDeepStrictEqual(await importSuccessfully(world, await exportItemsText(world)), {
     changed: 0,
   });
+  assert.match(await importWarnings(world, "name,retired\nCap,no"), /stays hidden/);
 });
 
 test("a file that publishes an item does not undo what staff have only hidden or only retired", async (t) => {
