@@ -1451,8 +1451,10 @@ export interface components {
             /** @description Orders of this purchase that the reply leaves out, because they were lost when a backup was restored, or because the purchase has more than 200 orders. */
             readonly missingOrders: readonly number[];
             readonly balance?: components["schemas"]["Balance"];
-            /** @description The customer of the newest order that is or may be unpaid, or else of the first order. Only lists of purchases have this field. */
+            /** @description The customer of the purchase's first order. Only lists of purchases have this field. */
             readonly customer?: string;
+            /** @description The customer of the newest order that is or may be unpaid. Only lists of purchases have this field. */
+            readonly debtor?: string;
             /**
              * Format: date-time
              * @description When the purchase's first order was placed. Only lists of purchases have this field.

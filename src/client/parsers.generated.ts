@@ -1001,6 +1001,7 @@ export function parsePurchase_need(value: unknown) {
 export const optionalOfPurchase = {
   balance: f.nested(parseBalance),
   customer: f.text,
+  debtor: f.text,
   placedAt: f.text,
   cardRefunds: f.word<"program" | "staff">,
   providerBalanceMinor: f.integer,

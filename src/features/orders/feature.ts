@@ -5,7 +5,7 @@
 
 import { bytes, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { cancellationRefunded, orderLeftUnpaid } from "../../market/changes/event-changes.ts";
+import { cancellationRefunded, orderLeftUnpaid, paymentImplied } from "../../market/changes/event-changes.ts";
 import { orderCancelled, orderPlaced } from "../../market/changes/order-changes.ts";
 import { command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -66,7 +66,7 @@ const placeCommand = command({
   workIn: estimateAllocationWork,
   replies: [placedReply],
   refusals: [...lineRefusals, invalidAdjustments, shippedBeforeRestore],
-  changes: [orderPlaced, orderLeftUnpaid],
+  changes: [orderPlaced, orderLeftUnpaid, paymentImplied],
   decide: placeOrder,
   describe: (request) => `${request.side} ${describeLines(request)}`,
 });

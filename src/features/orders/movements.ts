@@ -3,8 +3,9 @@
  * should hold the charge less all movements, and a payout program refunds the excess. So a movement is refused if it
  * would make that program pay, or pay out what the program may pay too.
  */
+import { present } from "../../lib/assert.ts";
 import { list, optional, type RecordOf, type ValueOf, varint } from "../../lib/codec.ts";
-import { moneyMoved, payoutPrompted } from "../../market/changes/event-changes.ts";
+import { moneyMoved, paymentImplied, payoutPrompted } from "../../market/changes/event-changes.ts";
 import { command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { sum } from "../../market/money/allocation/line-shares.ts";
@@ -16,14 +17,14 @@ import {
   replayEntries,
 } from "../../market/money/balance.ts";
 import { grandTotal } from "../../market/money/order-amounts.ts";
-import { bookedSign, movementsOf } from "../../market/money/order-payment.ts";
+import { bookedSign, movementsOf, shownPayment } from "../../market/money/order-payment.ts";
 import {
   lastSettlementByHand,
   latestOutcome,
   type PurchaseOrders,
   sharersMax,
 } from "../../market/money/purchase.ts";
-import { recordChange, recordEvent } from "../../market/state/transaction.ts";
+import { loadOrderState, recordChange, recordEvent } from "../../market/state/transaction.ts";
 import { eventsOfKind, movementFields } from "../../market/tables/order-events.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { safeDefaultsSince } from "../../market/versions.ts";
@@ -128,7 +129,7 @@ const moveMoney = command({
   body: movementBody,
   problem: ({ amountMinor }) => (amountMinor === 0 ? "a movement needs an amount" : undefined),
   refusals: [...purchaseCommandDefaults.refusals, paymentNotApplicable, movementRefused],
-  changes: [moneyMoved, payoutPrompted],
+  changes: [moneyMoved, paymentImplied, payoutPrompted],
   decide(transaction, request) {
     const found = loadPurchase(transaction, request);
     if (found.reason !== undefined) return found;
@@ -146,6 +147,7 @@ const moveMoney = command({
         return { reason: "movement-refused", obstacle, availableMinor } as const;
     }
     const insteadMinor = isCarried ? request.insteadMinor : replacedRefunds(found.states, request);
+    const before = shownPayment(found.named);
     recordEvent(transaction, found.named, {
       kind: "money-moved",
       order,
@@ -155,6 +157,15 @@ const moveMoney = command({
       ...(formerMethod && { formerMethod }),
       ...(method && { method }),
     });
+    const { paid, amountMinor: paidMinor } = shownPayment(
+      present(loadOrderState(transaction, order), "the order"),
+    );
+    if (paid !== before.paid || paidMinor !== before.amountMinor)
+      recordChange(transaction, paymentImplied, {
+        order,
+        ...(paid && { paid }),
+        ...(paidMinor !== undefined && { amountMinor: paidMinor }),
+      });
     if (formerMethod === undefined) recordChange(transaction, payoutPrompted, { orders: [order] });
     return replyWith(transaction, request);
   },

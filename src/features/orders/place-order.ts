@@ -5,7 +5,7 @@
 
 import { present } from "../../lib/assert.ts";
 import type { ValueOf } from "../../lib/codec.ts";
-import { orderLeftUnpaid } from "../../market/changes/event-changes.ts";
+import { orderLeftUnpaid, paymentImplied } from "../../market/changes/event-changes.ts";
 import { remainingCommittedParts } from "../../market/changes/order-units.ts";
 import type { Side } from "../../market/definition/definition.ts";
 import type { ItemReference } from "../../market/items/item-reference.ts";
@@ -274,6 +274,8 @@ export function addOrder(
   }
   recordOrder(transaction, order);
   if (request.unpaid) recordChange(transaction, orderLeftUnpaid, { order: order.number });
+  if (details?.paidElsewhere && details.exchange === undefined)
+    recordChange(transaction, paymentImplied, { order: order.number, paid: "elsewhere" });
   return { kind: "placed", order };
 }
 

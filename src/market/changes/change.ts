@@ -61,6 +61,8 @@ interface ChangeBehaviour<T, Details> {
    * feed shows it after the command's other changes, and does not attribute it to the command's sender.
    */
   readonly followsStockRelease?: true;
+  /** Set for a kind that may describe the command's new order, which the feed must show first. */
+  readonly followsOrder?: true;
   /**
    * Makes the change feed show who sent the command, even though `followsStockRelease` is set. It is for changes that
    * the caller explicitly requested.

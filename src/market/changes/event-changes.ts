@@ -167,7 +167,7 @@ export const moneyMoved = change({
     renderEvent("moved", order, { amountMinor, correction, formerMethod }),
 });
 
-/** Stores index payments by the journal, which does not have new orders. The feed shows this with the order. */
+/** Stores index payments by the journal, which does not have new orders. */
 export const orderLeftUnpaid = change({
   kind: "order-left-unpaid",
   code: 78,
@@ -175,7 +175,24 @@ export const orderLeftUnpaid = change({
   personal: undefined,
   movements: () => [],
   show: ({ order }) => ({ number: order }),
-  shownAs: () => [],
+  shownAs: ({ order }) => [{ kind: "payment-changed", order, paid: "unpaid", texts: {} }],
+  followsOrder: true,
+});
+
+/** A new order or a movement has set `paid` or `paidMinor`. Readers wait for `payment-changed`, for example to ship. */
+export const paymentImplied = change({
+  kind: "payment-implied",
+  code: 79,
+  fields: {
+    order: varint<OrderNumber>(),
+    paid: eventFields.payment.paid,
+    amountMinor: eventFields.payment.amountMinor,
+  },
+  personal: undefined,
+  movements: () => [],
+  show: ({ order }) => ({ number: order }),
+  shownAs: (payment) => [{ ...payment, kind: "payment-changed", texts: {} }],
+  followsOrder: true,
 });
 
 /** Makes payout programs compare these orders again. Old programs skip new kinds, so it is shown as refunds of 0. */

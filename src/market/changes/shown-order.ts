@@ -3,7 +3,7 @@
 import { isoTime } from "../../lib/iso-time.ts";
 import type { BalanceStep } from "../money/allocation/order-balances.ts";
 import { grandTotal, paidElsewhereTotal, refundedTotal, refundSteps } from "../money/order-amounts.ts";
-import { currentReference, paymentByMovements, statedAmount, statedWay } from "../money/order-payment.ts";
+import { currentReference, shownPayment } from "../money/order-payment.ts";
 import { withBreakdowns } from "../money/refund-breakdown.ts";
 import { eventsOfKind, type RecordedEvent } from "../tables/order-events.ts";
 import type { OrderHistory, ReturnRow } from "../tables/rows.ts";
@@ -165,7 +165,7 @@ export function historyForApi(history: OrderHistory) {
   const { adjustments, spreadsIncludedTax, holdReference, exchange } = order.details ?? {};
   const [grandTotalMinor, refundedMinor] = [grandTotal(order), refundedTotal(history)];
   const { ofReturns, withoutGoods, ofCancellation, last, older } = refundsForApi(history);
-  const moved = paymentByMovements(history);
+  const payment = shownPayment(history);
 
   return {
     cancelledAt,
@@ -193,8 +193,8 @@ export function historyForApi(history: OrderHistory) {
     metadata: metadataForApi(currentMetadata(history)),
     payoutNote: payoutNote(history),
     holdReference,
-    paid: moved?.paid ?? statedWay(history),
-    paidMinor: moved?.amountMinor ?? statedAmount(history),
+    paid: payment.paid,
+    paidMinor: payment.amountMinor,
     originalReference: currentReference(history) === order.reference ? undefined : order.reference,
     exchange: exchange && { ...exchange, differenceMinor: grandTotalMinor - exchange.creditMinor },
     fulfillment: fulfillmentStateOf(history),

@@ -105,3 +105,7 @@ export const paymentByMovements = (history: OrderHistory) =>
   movedAmount([history]) > 0 && uncollectedAmount(history) > 0 && statedWay(history) !== "provider"
     ? ({ paid: "elsewhere", amountMinor: receivedElsewhere(history) } as const)
     : undefined;
+
+/** An order's `paid` and `paidMinor`. */
+export const shownPayment = (history: OrderHistory) =>
+  paymentByMovements(history) ?? { paid: statedWay(history), amountMinor: statedAmount(history) };

@@ -176,7 +176,10 @@ export function* mergeByPosition(
   schema: StateSchema,
   { orders, cancellations, journal, orderOf }: ChangeSources,
 ): Iterable<ChangeRow> {
-  const rank = (change: AnyChange): number => (schema.kindOfChange(change).followsStockRelease ? 1 : 0);
+  const rank = (change: AnyChange): number => {
+    const kind = schema.kindOfChange(change);
+    return kind.followsStockRelease || kind.followsOrder ? 1 : 0;
+  };
   const order = peekable(orders);
   const cancellation = peekable(cancellations);
   const record = peekable(journal);

@@ -48,7 +48,7 @@ export function UnsettledScreen(): JSX.Element {
                 empty="No refund is due, and no problem is known."
                 columns={[
                   ["Orders", ({ orders }) => orderLinks(orders)],
-                  ["Customer", ({ customer }) => customerLink(customer)],
+                  ["Customer", ({ customer, debtor = customer }) => customerLink(debtor)],
                   ["Placed", ({ placedAt }) => placedAt && formatDateTime(placedAt)],
                   ["What is open", (purchase) => adviceFor(purchase, money)?.sentence],
                 ]}

@@ -58,7 +58,8 @@ function belongsTo(order: OrderNumber, { change, row }: RenderedChange): boolean
   const isOthers = "order" in change && typeof change.order === "number" && change.order !== order;
   const isPrompt =
     change.kind === "order-refunded" && row.changes.some(({ kind }) => kind === "payout-prompted");
-  return historyKinds.has(change.kind) && !isOthers && !isPrompt;
+  const isImplied = change.kind === "payment-changed" && !row.changes.includes(change);
+  return historyKinds.has(change.kind) && !isOthers && !isPrompt && !isImplied;
 }
 
 const isSettledOutcome = (change: RenderedChange["change"]): boolean =>

@@ -38,7 +38,8 @@ export const purchaseFilters = {
 };
 type Filter = ValuesOf<typeof purchaseFilters>;
 type Listing = Filter & { readonly cardRefunds: CardRefunder | undefined; readonly mayNeedStaff: boolean };
-type ListedPurchase = ShownPurchase & { customer: string | undefined; placedAt: string };
+type ListedPurchase = ShownPurchase &
+  Record<"customer" | "debtor", string | undefined> & { placedAt: string };
 
 /**
  * Returns the order's purchase if the order is its newest candidate, so that a purchase is listed only once. A purchase
@@ -70,7 +71,8 @@ async function candidatePurchase(
   );
   return {
     ...shown,
-    customer: (states[debtor]?.order ?? first).customer,
+    customer: first.customer,
+    debtor: states[debtor]?.order.customer,
     placedAt: new Date(first.at).toISOString(),
   };
 }

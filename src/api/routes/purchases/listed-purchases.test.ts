@@ -46,7 +46,8 @@ test("a refund that nobody has paid is listed, whether or not any order names a 
 test("an exchange's difference is listed under its debtor until it is paid", async (t) => {
   const { ok, buy, exchange, listed } = await openShop(t);
   await exchange(await buy({ reference: "card" }), { customer: "bob" });
-  const debtor = async (): Promise<string> => (await ok("GET /purchases"))[0].customer;
+  const debtor = async (): Promise<string> => (await ok("GET /purchases"))[0].debtor;
+  assert.equal((await ok("GET /purchases"))[0].customer, (await ok("GET /orders/0")).customer);
   assert.deepEqual([await listed(), await debtor()], [["0,1: no-payment 1000"], "bob"]);
   await ok("POST /orders/1/payment", { paid: "unpaid" });
   assert.deepEqual([await listed(), await debtor()], [["0,1: shortfall 1000"], "bob"]);

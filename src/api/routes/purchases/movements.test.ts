@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
 
 /** A Plate costs 20.00, so that an order of five costs 100.00. */
@@ -237,21 +238,47 @@ test("the feed shows a movement and wakes payout programs, and an erasure remove
   await buy({ customer: "ada", paid: "unpaid" });
   await move(3_000, { method: "bank", reference: "RF-ada" });
   await buy({ customer: "ada", paid: "elsewhere", movement: { method: "bank", reference: "RF-ada-2" } });
-  assert.partialDeepStrictEqual((await ok("GET /changes")).slice(-4), [
+  assert.partialDeepStrictEqual((await ok("GET /changes")).slice(-7), [
     { kind: "order-placed", order: { paid: "unpaid" } },
+    { kind: "payment-changed", payment: { number: 0, paid: "unpaid" } },
     {
       kind: "money-moved",
       moved: { number: 0, amountMinor: 3_000 },
       movement: { method: "bank", reference: "RF-ada" },
     },
     { kind: "order-refunded", refund: { number: 0, refundMinor: 0 } },
+    { kind: "payment-changed", payment: { number: 0, paid: "elsewhere", amountMinor: 3_000 } },
     { kind: "order-placed", order: { paid: "elsewhere" }, movement: { reference: "RF-ada-2" } },
+    { kind: "payment-changed", payment: { number: 1, paid: "elsewhere" } },
   ]);
+  assert.deepEqual(
+    (await ok("GET /orders/0/history")).map(({ kind }: { kind: string }) => kind),
+    ["order-placed", "money-moved"],
+  );
 
   await ok("POST /customers/forget", { customer: "ada", force: true });
   assert.doesNotMatch(JSON.stringify(await ok("GET /changes")), /ada/);
   assert.deepEqual(await cashBook(), ["payment 3000 bank", "payment 10000 bank"]);
   assert.deepEqual((await purchase()).balance, { owedBy: "buyer", amountMinor: 7_000 });
+});
+
+test("in drawn movements, a reader that knows only `payment-changed` sees how each order is paid", async (t) => {
+  const { ok, send, buy } = await openShop(t);
+  const random = seededRandom(136);
+  for (let i = 0; i < 8; i++) {
+    const { number } = await buy({ paid: random() < 0.7 ? "unpaid" : "elsewhere" });
+    for (let step = 0; step < 6; step++) {
+      const amountMinor = 2_000 * integerBetween(random, -1, 2);
+      const correction = (amountMinor < 0 && random() < 0.7) || undefined;
+      if (amountMinor === 0) await send(`POST /orders/${number}/return`, onePlate);
+      else await send(`POST /orders/${number}/movements`, { amountMinor, method: "cash", correction });
+      const { payment } = (await ok("GET /changes?limit=1000")).findLast(
+        ({ kind }: { kind: string }) => kind === "payment-changed",
+      );
+      const { paid, paidMinor } = await ok(`GET /orders/${number}`);
+      assert.deepEqual([payment.number, payment.paid, payment.amountMinor], [number, paid, paidMinor]);
+    }
+  }
 });
 
 test("a request that could be read in two ways is refused", async (t) => {

@@ -100,7 +100,11 @@ export const purchaseReply = namedSchema(
     {
       balance: balanceReply,
       customer: describe(
-        "The customer of the newest order that is or may be unpaid, or else of the first order. Only lists of purchases have this field.",
+        "The customer of the purchase's first order. Only lists of purchases have this field.",
+        string,
+      ),
+      debtor: describe(
+        "The customer of the newest order that is or may be unpaid. Only lists of purchases have this field.",
         string,
       ),
       placedAt: describe(

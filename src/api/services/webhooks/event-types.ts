@@ -50,6 +50,7 @@ const subjects: Readonly<
   "payment-erased": "hidden",
   "payout-recorded": "hidden",
   "order-left-unpaid": "hidden",
+  "payment-implied": "hidden",
   "payout-prompted": "hidden",
   "refund-corrected": "hidden",
   "cancellation-refunded": "hidden",
