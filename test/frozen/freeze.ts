@@ -73,7 +73,7 @@ function randomEntries(seed: number): Uint8Array[] {
     .filter(({ by, ...command }) => by && requiredRules(command) === latestRules)
     .slice(0, 8);
   const commands: Command[] = [
-    { kind: "found", rules: latestRules, definition: goods },
+    { kind: "found", rules: latestRules, definition: { ...goods, access: "open" } },
     ...Array<Command>(3).fill({ kind: "open-session" }),
     // Generated commands share a few request ids. Give most commands a unique id, so that they are executed instead of
     // being treated as retries.

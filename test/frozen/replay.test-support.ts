@@ -23,9 +23,11 @@ export interface ReplaySummary {
 }
 
 /**
- * Tables whose rows are not compared, because they depend on how log entries were grouped into database transactions.
+ * Tables whose rows are not compared, because they depend on how log entries were grouped into database transactions,
+ * or on how far the index of changes has got in the background.
  */
-const uncomparedTablesPattern = /^((order|answer|journal)_(runs|blocks|checksums)|item_orders|state_seal)$/;
+const uncomparedTablesPattern =
+  /^((order|answer|journal)_(runs|blocks|checksums)|change_\w+|item_orders|state_seal)$/;
 /** The same holds for these tables once the file has runs of keys: they end with the transaction before its upgrade. */
 const legacyKeyTablesPattern = /^(answer|journal)_keys$/;
 

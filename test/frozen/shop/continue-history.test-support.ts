@@ -21,6 +21,7 @@ import { rowsOf } from "../../../src/market/state/market.ts";
 import { drawOrders, drawPurchase, prices } from "./draw-orders.test-support.ts";
 import { drawMovements, drawPayments, payLater } from "./draw-payments.test-support.ts";
 import { HistoryWriter } from "./history-writer.test-support.ts";
+import { useSafeDefaults } from "./safe-defaults.test-support.ts";
 
 const byName = (name: string) => ({ kind: "name", name }) as const;
 const newId = (shop: HistoryWriter): Hash128 => [shop.entries.length, 0, 0, 9];
@@ -485,7 +486,7 @@ export function continueHistory(earlierEntries: readonly Uint8Array[]): readonly
   manageItems(shop);
   checkOut(shop);
   abandonCarts(shop);
-  drawOrders(shop, { 9: 15, 10: 30, 13: 20, 14: 10, 15: 10 }[latestRules] ?? 70);
+  drawOrders(shop, { 9: 15, 10: 30, 13: 20, 14: 10, 15: 10, 16: 15 }[latestRules] ?? 70);
   sellOut(shop);
   endSeason(shop);
   sellDownload(shop);
@@ -499,8 +500,11 @@ export function continueHistory(earlierEntries: readonly Uint8Array[]): readonly
     failDeliveries(shop);
   }
   if (shop.rules >= 14) payLater(shop);
-  if (shop.rules >= 16) importOverEdit(shop);
-  if (shop.rules >= 16) drawMovements(shop);
+  if (shop.rules >= 16) {
+    importOverEdit(shop);
+    drawMovements(shop);
+    useSafeDefaults(shop);
+  }
   runSale(shop);
   administer(shop);
   keepAfterRestore(shop);
