@@ -86,7 +86,7 @@ function shipFromShelves(shop: HistoryWriter): void {
     return lastOrder(shop);
   };
   shop.send({ kind: "transfer", from: "default", to: "north", lines: [named(name, 5)] });
-  const [older, order] = [placeOrder(2), placeOrder(4)];
+  const [older, order] = [placeOrder(2), placeOrder(6)];
   shop.send({ kind: "fulfill", order, ahead: shop.orders.slice(0, requestLimits.ordersAhead + 1) });
   shop.send({ kind: "fulfill", order, ahead: [older] });
   shop.send({ kind: "return-units", order, ...oneUnit });
