@@ -164,9 +164,10 @@ async function findPart(context: RouteContext, request: ErasureRequest): Promise
     const others = searchesAhead ? await searchUnfinishedOrders(reads, customer, context.now) : [];
     const byNumber = new Map([...checked.unfinished, ...others].map((order) => [order.number, order]));
     const unfinished = [...byNumber.values()].sort((a, b) => a.number - b.number);
-    const refusedHolds = searchesAhead
-      ? await searchRefusedHolds(reads, customer, context.now)
-      : records.refusedHolds;
+    const refusedHolds =
+      searchesAhead && records.refusedHolds.length === 0
+        ? await searchRefusedHolds(reads, customer, records.next, context.now)
+        : records.refusedHolds;
     return { ...records, ...checked, position, unfinished, refusedHolds };
   }
 }

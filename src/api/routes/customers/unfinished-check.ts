@@ -76,14 +76,15 @@ export async function searchUnfinishedOrders(
   return found.flat();
 }
 
-/** Returns some of the holds for which a payment of this customer was refused, also beyond the first part of an erasure. */
+/** Returns some of the holds for which a payment of this customer was refused after the position `from`. */
 export async function searchRefusedHolds(
   reads: TableReads,
   customer: string,
+  from: number | undefined,
   now: () => number,
 ): Promise<readonly Hash128[]> {
   const untilMs = now() + searchMsMax;
-  for (let after: number | undefined = 0; after !== undefined && now() < untilMs; ) {
+  for (let after = from; after !== undefined && now() < untilMs; ) {
     const page = await reads.readSelectedChanges({ customer }, after, requestLimits.erasedRows);
     const changes = page.rows.flatMap((row) => row.changes);
     const holds = findRefusedHolds(schema, changes);
