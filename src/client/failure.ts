@@ -72,7 +72,10 @@ export class ClientFailure extends Error {
     },
   ) {
     // Messages end up in logs. The service and the runtime may quote the path too, so the whole message is masked.
-    super(message.replace(secretInPath, "$1<id>"), { cause: facts.cause });
+    super(message.replace(secretInPath, "$1<id>"));
+    // A cause may be a reply with a customer's address. As a getter, it does not appear when the failure is logged.
+    const { cause } = facts;
+    Object.defineProperty(this, "cause", { get: () => cause, configurable: true });
     this.code = code;
     this.definite = facts.definite;
     this.status = facts.status;

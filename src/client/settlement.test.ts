@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { inspect } from "node:util";
 import type { FakeAnswer, Fault } from "./fake-http.test-support.ts";
 import type { Payment } from "./sale-types.ts";
 import { okAnswer, refusalAnswer, startScriptedClient } from "./scripted.test-support.ts";
@@ -109,4 +110,12 @@ test("`settlePayment` throws a TypeError and sends nothing if the payment lacks 
         message: new RegExp(`needs "${name}"`),
       });
   assert.equal(requests.length, 0);
+});
+
+test("a logged failure shows nothing of the order that is its `cause`", async (t) => {
+  const { client } = await startScriptedClient(t, [okAnswer({ ...order, customer: "ada@example.com" })]);
+  await assert.rejects(client.settlePayment("h", payment), (failure: Error) => {
+    assert.doesNotMatch(inspect(failure, { depth: null }), /ada@/);
+    return inspect(failure.cause).includes("ada@");
+  });
 });
