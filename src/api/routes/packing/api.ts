@@ -63,7 +63,7 @@ const unpaidFields = {
     boolean,
   ),
   unpaidUnknown: describe(
-    "True if the order is not recorded as fully paid, and Bazaar cannot tell how much the buyer still owes. For example, if two unrelated orders name the same payment, Bazaar cannot tell which order the money belongs to. An order never has both `unpaid` and `unpaidUnknown`.",
+    "True if the order is not recorded as fully paid, and Bazaar cannot tell how much the buyer still owes. For example, if two unrelated orders name the same payment, Bazaar cannot tell which order the money belongs to. It is also true if a payout program has found too little money at the provider. An order never has both `unpaid` and `unpaidUnknown`.",
     boolean,
   ),
 };

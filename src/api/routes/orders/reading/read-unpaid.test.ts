@@ -212,3 +212,22 @@ test("the shipping export marks unpaid orders, and still imports as a tracking t
   const filled = table.replace(/^(\d+)(.*\),,)/gm, "$1$2DHL $1");
   assert.partialDeepStrictEqual(await client.importParcels(filled), { shipped: 3 });
 });
+
+test("an exchange is marked for packers while a payout program misses its difference at the provider", async (t) => {
+  const { world, buy, exchange, marks } = await openShop(t);
+  const client = new BazaarClient({ url: world.url });
+  t.after(() => client.close());
+  await buy({ Teapot: 1 }, "pay-1");
+  await exchange(0, "Vase");
+  const payments = [{ id: "pay-1", receivedMinor: 6_400, refunds: [] }];
+  const provider = {
+    payments: async () => payments,
+    refund: () => assert.fail(),
+    acknowledge: () => assert.fail(),
+  };
+  await client.payOut(1, provider, { record: true });
+  assert.deepEqual(await marks(), ["unpaidUnknown"]);
+  payments.push({ id: "pay-2", receivedMinor: 2_000, refunds: [] });
+  await client.payOut(1, provider, { record: true });
+  assert.deepEqual(await marks(), [""]);
+});
