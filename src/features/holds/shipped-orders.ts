@@ -1,7 +1,7 @@
 /**
- * A restore from backup can drop an order whose goods were already shipped. If a client then repeated the order's
- * request, the shop would ship the goods twice or refund them. So the restore makes the market refuse that request,
- * which it recognises by its hold or its idempotency key.
+ * A restore from backup can drop an order that was already shipped or refunded. If a client then repeated the order's
+ * request, the shop would ship or refund twice, or ship for a refunded payment. So the restore makes the market refuse
+ * that request, which it recognises by its hold or its idempotency key. The stored names say "shipped" for both cases.
  */
 import { type CodecValue, record, type ValueOf, varint } from "../../lib/codec.ts";
 import { formatHash } from "../../lib/hash128.ts";

@@ -77,8 +77,8 @@ async function applyPlan(restored: ReplayedMarket, plan: RestorePlan): Promise<R
   // The write-off follows the repeated cancellations, because a dropped order may have bought units that they free.
   const writtenOff = await writeOffParcels(restored, dropped, changeResults);
   if (pausesOffers) await applyRestoreCommand(restored, { kind: "set-offers", isPaused: false });
-  // A client's retry must not place a dropped order again that was already shipped.
-  await refuseShippedRequests(restored, dropped.parcels);
+  // A client's retry must not place a dropped order again that was already shipped or refunded.
+  await refuseShippedRequests(restored, [...dropped.parcels, ...dropped.refunds]);
   // Mark the restored orders whose payment also paid for a dropped order.
   await keepPaymentsShared(restored, dropped.payments);
   const summary = summarizeCarryOver(changeResults);

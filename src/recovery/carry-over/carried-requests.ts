@@ -95,7 +95,7 @@ export async function findOrderRequests(
 }
 
 /**
- * Makes the restored market refuse a retry of each order that was shipped, but that the restore drops. The commands
+ * Makes the restored market refuse a retry of each order that was shipped or refunded, but that the restore drops. The commands
  * `keep-shipped-*` (features/holds/shipped-orders.ts) record the refusal under the order's hold, or else under its
  * request's idempotency key. If that key already has a stored reply, that reply stays.
  */

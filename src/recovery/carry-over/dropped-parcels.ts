@@ -6,6 +6,12 @@
  * `atRestorePoint` is the restored state. `newest` has the dropped orders, and agrees with it up to `forkPosition`.
  */
 
+import {
+  type ChangeGroup,
+  carryOverHandlerFor,
+  isCarried,
+  orderNumberOf,
+} from "../../app/carried-changes.ts";
 import { itemsToImport } from "../../app/reserved-stock.ts";
 import type { JournalChange } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
@@ -19,7 +25,13 @@ import { eventsOfKind, type RecordedEvent } from "../../market/tables/order-even
 import type { OrderState } from "../../market/tables/rows.ts";
 import { readChangesAfter } from "../../storage/archive/reading/newest-state.ts";
 import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
-import type { DroppedParcel, DroppedShipping, LaterChange, ShippedUnits } from "../plan/later-history.ts";
+import type {
+  DroppedParcel,
+  DroppedRefund,
+  DroppedShipping,
+  LaterChange,
+  ShippedUnits,
+} from "../plan/later-history.ts";
 import { findOrderRequests } from "./carried-requests.ts";
 import type { ComparedStates } from "./fork.ts";
 import { orderSurvivesRestore, originOf, readChangeOrigins } from "./later-changes.ts";
@@ -44,10 +56,15 @@ class HoldOutcomes {
   }
 }
 
-/** Finds the parcels of the orders that `newest` has and `atRestorePoint` lacks, and the abandoned holds. */
+const refundGroups: readonly ChangeGroup[] = ["refunds", "returns", "cancellations"];
+
+type Found<Row> = Row & { readonly orderPosition: Position };
+
+/** Finds the parcels and refunds of the orders that `newest` has and `atRestorePoint` lacks, and the abandoned holds. */
 export async function findDroppedParcels(states: ComparedStates): Promise<DroppedShipping> {
   const { atRestorePoint, newest, forkPosition } = states;
-  const found: (DroppedParcel & { readonly orderPosition: Position })[] = [];
+  const parcels: Found<DroppedParcel>[] = [];
+  const refunds: Found<DroppedRefund>[] = [];
   const holds = new HoldOutcomes();
   const itemCount = atRestorePoint.market.items.length;
   const pendingImportNames = itemsToImport(atRestorePoint.market);
@@ -62,10 +79,15 @@ export async function findDroppedParcels(states: ComparedStates): Promise<Droppe
         const restoredName = pendingImportNames[change.item.id - itemCount - 1];
         if (change.item.name !== restoredName) lastSharedItem = Math.min(lastSharedItem, change.item.id - 1);
       }
-      if (change.kind !== "order-fulfilled") continue;
-      const { order } = change;
-      const state = present((await newest.store.ordersNumbered([order]))[0], "a shipped order");
+      if (!isCarried(change)) continue;
+      const order = orderNumberOf(change);
+      const state = present((await newest.store.ordersNumbered([order]))[0], "a changed order");
       if (await orderSurvivesRestore(atRestorePoint, state)) continue;
+      const hold = holds.holdsByOrder.get(order);
+      const found = { origin: originOf(row), order, hold, orderPosition: state.order.position };
+      const { group } = carryOverHandlerFor(change);
+      if (refundGroups.includes(group)) refunds.push({ ...found, group });
+      if (change.kind !== "order-fulfilled") continue;
       const parts = unreturnedUnits(change, state)
         .filter(({ id }) => id <= lastSharedItem)
         .map((part) => ({
@@ -74,20 +96,20 @@ export async function findDroppedParcels(states: ComparedStates): Promise<Droppe
         }));
       // A cancelled parcel never left. The restore's plan decides whether to write its units off.
       const isCancelled = eventsOfKind(state, "fulfillment-cancelled").some(({ id }) => id === change.id);
-      const parcel = { origin: originOf(row), order, atMs: row.at, parts, isCancelled };
-      found.push({ ...parcel, hold: holds.holdsByOrder.get(order), orderPosition: state.order.position });
+      parcels.push({ ...found, atMs: row.at, parts, isCancelled });
     }
   }
-  // To refuse a client's retry of a shipped order, the restore needs the order's hold, or else its request's idempotency key.
-  const positions = found
+  // To refuse a client's retry of such an order, the restore needs the order's hold, or else its request's idempotency key.
+  const positions = [...parcels, ...refunds]
     .flatMap(({ hold, orderPosition }) => (hold ? [] : orderPosition))
     .sort((a, b) => a - b);
   const requests = await findOrderRequests(newest.store, positions, forkPosition);
-  const parcels = found.map(({ orderPosition, ...parcel }) => ({
-    ...parcel,
-    request: requests.get(orderPosition),
-  }));
-  return { parcels, abandonedHolds: [...holds.abandonedHoldIds] };
+  const withRequest = <Row>(row: Found<Row>) => ({ ...row, request: requests.get(row.orderPosition) });
+  return {
+    parcels: parcels.map(withRequest),
+    refunds: refunds.map(withRequest),
+    abandonedHolds: [...holds.abandonedHoldIds],
+  };
 }
 
 /**

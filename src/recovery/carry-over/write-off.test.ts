@@ -52,9 +52,15 @@ function importVases(): readonly [stage: Command, commit: Command, apply: Comman
   ];
 }
 
+const isSecondPayment = (reply: Reply): boolean =>
+  reply.kind === "refused" && reply.refusal.reason === "refund-due" && reply.refusal.cause === "paid-twice";
+
 async function runWithoutRefusals(shop: ArchivedShop, ...commands: Command[]): Promise<void> {
   const refusals = (await shop.run(...commands)).filter(({ kind }) => kind === "refused");
-  assert.deepEqual(refusals, []);
+  assert.deepEqual(
+    refusals.filter((reply) => !isSecondPayment(reply)),
+    [],
+  );
 }
 
 /** Creates a shop with ten lamps, and runs the commands. */
@@ -260,6 +266,18 @@ test("retrying the payment for a shipped order that was lost in a restore create
     );
     assert.equal(summarizeStock(shop), "1 at default");
   }
+});
+
+test("a payment whose order was refunded and then dropped by a restore buys nothing, unless that refund is undone", async (t) => {
+  const retries = [settle(1), settle(2), settle(3), buy(1), settle(4), settle(5)];
+  const refund = (order: number) => command("refund", { order, refundMinor: 1 });
+  const giveBack = command("return-units", { order: 2, lines: [{ line: 0, quantity: 1 }], restock: true });
+  const holds = [1, 2, 3, 4, 5].map((id) => hold(id, 1));
+  const refunds = [cancel(0), refund(1), giveBack, cancel(3), cancel(4)];
+  const restored = await restoreDroppingCommands(t, holds, [...retries, ...refunds], "4");
+  const expected = "shipped 0, shipped 1, shipped 2, shipped 3, placed, placed";
+  for (const shop of [await restored.restore(undefined, "4"), restored])
+    assert.equal(await runForOutcomes(shop, ...retries), expected);
 });
 
 longTest(

@@ -5,7 +5,7 @@
  * A *purchase* is an order together with the orders that exchanges of its goods have created.
  */
 
-import type { CarriedChange } from "../../app/carried-changes.ts";
+import type { CarriedChange, ChangeGroup } from "../../app/carried-changes.ts";
 import type { Command, JournalChange } from "../../app/schema.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { ItemId, OrderNumber, Position } from "../../lib/units.ts";
@@ -98,9 +98,16 @@ export interface DroppedParcel extends ShippedOrder {
   readonly parts: readonly ShippedUnits[];
 }
 
-/** What the orders that a restore drops have done to the stock. */
+/** A refund, return or cancellation of an order that the restore drops. */
+export interface DroppedRefund extends ShippedOrder {
+  readonly origin: Position;
+  readonly group: ChangeGroup;
+}
+
+/** What has left the shop, or may have, for the orders that a restore drops. */
 export interface DroppedShipping {
   readonly parcels: readonly DroppedParcel[];
+  readonly refunds: readonly DroppedRefund[];
   /** The ids of the holds whose units went back into stock. Those units may then have been shipped for another order. */
   readonly abandonedHolds: readonly string[];
 }

@@ -36,6 +36,7 @@ const history = (facts: Partial<GivenUpHistory>): GivenUpHistory => ({
   commands: [],
   changes: [],
   parcels: [],
+  refunds: [],
   payments: [],
   abandonedHolds: [],
   ranges: {},

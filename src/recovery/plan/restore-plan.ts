@@ -86,6 +86,9 @@ export function planRestore(facts: RestoreFacts): RestorePlan {
       parcels: [...parcels.values()].filter(
         ({ order, isCancelled }) => !isCancelled && !undo.has("fulfillments") && !undo.has(`${order}`),
       ),
+      refunds: histories
+        .flatMap(({ refunds }) => refunds)
+        .filter(({ order, group }) => !undo.has(group) && !undo.has(`${order}`)),
       abandonedHolds: histories.flatMap(({ abandonedHolds }) => abandonedHolds),
       payments: histories.flatMap(({ payments }) => payments),
       beyondDamage: histories.flatMap(({ beyondDamage = [] }) => beyondDamage),
@@ -108,7 +111,7 @@ function pendingChangesFilter({ restorations, point, related, undo }: RestoreFac
   const carriedBefore = maxPerKey(restorations.map(({ carriedThrough = {} }) => carriedThrough));
   // What the operator has rejected of a related market is left out, even if an earlier restore has copied it elsewhere.
   const rejected = new Set(related.flatMap((each) => (each ? reviewRelatedMarket(each, undo).rejected : [])));
-  return ({ changes, parcels, payments, fork, ...history }: GivenUpHistory): GivenUpHistory => {
+  return ({ changes, parcels, refunds, payments, fork, ...history }: GivenUpHistory): GivenUpHistory => {
     const isPending = ({ origin }: { readonly origin: Position }): boolean => {
       // A restored market's positions jump ahead. An origin within such a jump is another market's, and was carried over.
       const isCopied = fork && isLostPosition(fork.restorations, origin);
@@ -117,7 +120,12 @@ function pendingChangesFilter({ restorations, point, related, undo }: RestoreFac
       return !rangesContain(notPending, origin) && !rejected.has(origin);
     };
     const pending = { changes: changes.filter(isPending), parcels: parcels.filter(isPending) };
-    return { ...history, ...pending, payments: payments.filter(isPending) };
+    return {
+      ...history,
+      ...pending,
+      refunds: refunds.filter(isPending),
+      payments: payments.filter(isPending),
+    };
   };
 }
 
