@@ -281,6 +281,7 @@ test("a sale never admits a buyer before the earliest admission time announced f
   const { market } = shop;
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
   shop.run([{ kind: "create-sale", id: requestIdInSession(0), ...sale }]);
+  const beforeTheCrowd = findSale(market, "drop");
   const step = { sale: market.position, count: 1, frontends: [], hasQueue: true };
   const admit = (below: number, rank: number) => {
     shop.run([
@@ -291,12 +292,11 @@ test("a sale never admits a buyer before the earliest admission time announced f
   assert.deepEqual([admit(1, 5), admit(6, 9), admit(6, 9), admit(5, 9)], [1, 1, 1, 5]);
   shop.run([{ kind: "tick" }]);
   assert.equal(admit(20, 30), 20);
-  const restored = salesTable.restored?.(
-    findSale(market, "drop") ?? assert.fail(),
-    marketState(market).counters,
-    startTimeMs,
-  );
-  assert.deepEqual(restored?.barriers, [{ rank: 0, until: market.ticks + 600 }]);
+  // A backup may be older than the crowd and its promises.
+  for (const saved of [beforeTheCrowd, findSale(market, "drop")]) {
+    const restored = salesTable.restored?.(saved ?? assert.fail(), marketState(market).counters, startTimeMs);
+    assert.deepEqual(restored?.barriers, [{ rank: 0, until: market.ticks + 600 }]);
+  }
 });
 
 test("once a sale is sold out, the leader marks it as having no queue, without waiting for reports from the front-ends", () => {
