@@ -203,6 +203,8 @@ export interface components {
                 /** @description How many units of this component one unit of the bundle takes. Default: 1. */
                 readonly units?: number;
             })[] | null;
+            /** @description With `uses`: if true, the new components' stock already allows for this item's earlier sales. */
+            readonly force?: boolean;
             /** @description If true, the item cannot be ordered, and is left out of lists. Its existing orders and holds stay valid. `null` removes it. */
             readonly retired?: boolean | null;
             /** @description The most units of this item that one order may have. `null` removes it. */
@@ -346,6 +348,8 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket that the buyer got on joining a sale's queue. */
             readonly ticket?: string;
+            /** @description If true, an `admin` key takes units of a sale without a ticket, ahead of its queue. */
+            readonly skipQueue?: boolean;
             /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description If false, all units must come from one location. */
@@ -391,6 +395,8 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket that the buyer got on joining a sale's queue. */
             readonly ticket?: string;
+            /** @description If true, an `admin` key takes units of a sale without a ticket, ahead of its queue. */
+            readonly skipQueue?: boolean;
             /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description If false, all units must come from one location. */
@@ -434,6 +440,8 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket that the buyer got on joining a sale's queue. */
             readonly ticket?: string;
+            /** @description If true, an `admin` key takes units of a sale without a ticket, ahead of its queue. */
+            readonly skipQueue?: boolean;
             /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description If false, all units must come from one location. */
@@ -606,6 +614,8 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket that the buyer got on joining a sale's queue. */
             readonly ticket?: string;
+            /** @description If true, an `admin` key takes units of a sale without a ticket, ahead of its queue. */
+            readonly skipQueue?: boolean;
             /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description If false, all units must come from one location. */
@@ -629,6 +639,8 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket that the buyer got on joining a sale's queue. */
             readonly ticket?: string;
+            /** @description If true, an `admin` key takes units of a sale without a ticket, ahead of its queue. */
+            readonly skipQueue?: boolean;
             /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description If false, all units must come from one location. */
@@ -650,6 +662,8 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket that the buyer got on joining a sale's queue. */
             readonly ticket?: string;
+            /** @description If true, an `admin` key takes units of a sale without a ticket, ahead of its queue. */
+            readonly skipQueue?: boolean;
             /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description If false, all units must come from one location. */
@@ -1397,7 +1411,7 @@ export interface components {
             };
             /** @description True if the buyer still owes money for this order, or for an earlier order that was exchanged for it. The reply to a request that changes the order omits this field. */
             readonly unpaid?: boolean;
-            /** @description True if the order is not recorded as fully paid, and Bazaar cannot tell how much the buyer still owes. For example, if two unrelated orders name the same payment, Bazaar cannot tell which order the money belongs to. An order never has both `unpaid` and `unpaidUnknown`. */
+            /** @description True if the order is not recorded as fully paid, and Bazaar cannot tell how much the buyer still owes. For example, if two unrelated orders name the same payment, Bazaar cannot tell which order the money belongs to. It is also true if a payout program has found too little money at the provider. An order never has both `unpaid` and `unpaidUnknown`. */
             readonly unpaidUnknown?: boolean;
         };
         readonly ImportedParcels: {
@@ -1771,6 +1785,8 @@ export interface components {
             };
             /** @description The ticket that the buyer got on joining a sale's queue. */
             readonly ticket?: string;
+            /** @description If true, an `admin` key takes units of a sale without a ticket, ahead of its queue. */
+            readonly skipQueue?: boolean;
             /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description If false, all units must come from one location. */

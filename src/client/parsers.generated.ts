@@ -1969,7 +1969,7 @@ export const refusalDetails = {
   "not-admitted": { parsers: {sale: f.text, why: f.word<"no-ticket" | "other-customer" | "waiting" | "missed" | "used">}, required: ["sale","why"] },
   "admission-limit": { parsers: {sale: f.text, requested: f.number, available: f.number}, required: ["sale","requested","available"] },
   "no-units-per-buyer": { parsers: {sale: f.text}, required: ["sale"] },
-  "item-protected": { parsers: {name: f.text, why: f.word<"leaves-sale" | "two-sales" | "loses-terms" | "held" | "too-large">, by: f.text}, required: ["name","why","by"] },
+  "item-protected": { parsers: {name: f.text, why: f.word<"leaves-sale" | "two-sales" | "loses-terms" | "held" | "sold" | "too-large">, by: f.text}, required: ["name","why","by"] },
   "sale-exists": { parsers: {sale: f.text}, required: ["sale"] },
   "sale-overlaps": { parsers: {sale: f.text, name: f.text}, required: ["sale","name"] },
   "too-many-sales": { parsers: {}, required: [] },

@@ -134,6 +134,9 @@ export const surrendersSince = 15;
  * - An erasure can be refused while an order is unshipped or a refund unpaid.
  * - A parcel can name the older orders that its pick list leaves units for.
  * - A confirmation keeps its payment, and one with a wrong grand total can be corrected.
+ * - A payment is never answered with an order that another payment may have bought.
+ * - An administrator skips a sale's queue only on request.
+ * - An item with earlier sales begins to use another item's stock only if the caller insists.
  * - A refund with a reference must say how it is paid, and the exchange of a taxed order must have adjustments.
  * - An import is refused if a value that it would overwrite has changed since it was planned.
  * - A refusal says if what a bundle lacks is its own stock.

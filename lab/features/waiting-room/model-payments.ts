@@ -110,7 +110,14 @@ export function paymentChecker(
       assertRule(isRefunded, "a payment ended as neither an order nor a refund", outcome, callback);
     } else {
       const isSame = data?.number === order.number && data.reference === order.reference;
-      assertRule(isSame, "a payment was not answered with the order of its hold", outcome, callback);
+      // The previous release's rules answer a second payment with the first one's order.
+      const isRefused = order.reference !== asked.reference && error?.reason === "refund-due";
+      assertRule(
+        isSame || isRefused,
+        "a payment was not answered with the order of its hold",
+        outcome,
+        callback,
+      );
       if (order.reference !== asked.reference) reached("a hold was paid twice");
     }
   }

@@ -83,6 +83,7 @@ export interface UnitsRequest {
   readonly customer: string;
   readonly lines: readonly Line[];
   readonly ticket?: string | undefined;
+  readonly skipQueue?: true;
   readonly reference?: string;
   readonly hold?: string;
 }

@@ -11,8 +11,8 @@ export const mutants: MutantTable = requiring("needsScarceGoods", {
   "changed-lines-not-guarded": {
     rule: "a hold gets a sale's units only with an admission, also when its lines are changed",
     file: "features/waiting-room/gate.ts",
-    from: "if (isAdministrator(transaction))",
-    to: "if (isAdministrator(transaction) || taking.hold !== undefined)",
+    from: "if (skipsQueue(transaction, taking))",
+    to: "if (skipsQueue(transaction, taking) || taking.hold !== undefined)",
   },
   "ticket-for-any-customer": {
     rule: "a ticket admits only its own customer",

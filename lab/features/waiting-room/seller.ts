@@ -60,7 +60,7 @@ export function createSeller(services: SaleServices) {
       if (deed === "restock") await editItem(name, { delta: 1 });
       if (deed === "buy")
         await store.orderOrHold(
-          { customer: store.newName("staff"), lines: [{ name, quantity: 1 }] },
+          { customer: store.newName("staff"), lines: [{ name, quantity: 1 }], skipQueue: true },
           1,
           withOperatorToken,
         );

@@ -217,12 +217,12 @@ function settleHold(transaction: Transaction, found: HoldRow, request: CheckedSe
 
 /**
  * Returns the answer for a payment that must be refunded. If another payment has already turned the hold into an order,
- * the answer gives that order's number, unless the order was lost in a restore from backup.
+ * older rules answer with that order, unless it was lost in a restore from backup.
  */
-function answerForRefusedPayment(hold: HoldRow, cause: string) {
+function answerForRefusedPayment(market: Market, hold: HoldRow, cause: string) {
   const { end, marks } = hold;
   if (cause === "hold-changed") return holdChangedRefusal(hold);
-  if (end?.order !== undefined && marks?.isSettled)
+  if (end?.order !== undefined && marks?.isSettled && !holdRules.of(market).refusesOtherPayments)
     return { kind: "ordered-before", number: end.order } as const;
   return { reason: "refund-due", cause } as const;
 }
@@ -232,21 +232,28 @@ function answerForRefusedPayment(hold: HoldRow, cause: string) {
  * it gets the same outcome, even if the retry states another amount or hold version.
  */
 function settlePayment(transaction: Transaction, hold: HoldRow, request: CheckedSettlement) {
+  const { market } = transaction;
   const { reference, order } = request;
   const earlier = paymentRefusalCause(hold, reference);
-  if (earlier !== undefined) return answerForRefusedPayment(hold, earlier);
-  const changed = checkConfirmation(transaction.market, hold, request);
-  if (reference === undefined || !holdRules.of(transaction.market).keepsPayments)
+  if (earlier !== undefined) return answerForRefusedPayment(market, hold, earlier);
+  const changed = checkConfirmation(market, hold, request);
+  if (reference === undefined || !holdRules.of(market).keepsPayments)
     return changed ?? settleHold(transaction, hold, request);
   const payment = paymentDigest(hold, reference);
-  // `first` is the digest of the payment that decided the hold's outcome. If none was recorded, assume that it was this
-  // payment. The client can still detect a different payment by comparing the order's reference.
+  // `first` is the digest of the payment that decided the hold's outcome. If none was recorded, the order's reference
+  // decides. Older rules assume that it was this payment.
   const { payment: first = payment, refundCause, refused = [] } = hold.marks ?? {};
   const state = order !== undefined && order === hold.end?.order && loadOrderState(transaction, order);
   const isCorrectedId = state && wasCorrectedTo(state, reference);
-  if (hasFinalOutcome(hold) ? first === payment || isCorrectedId : changed === undefined)
+  const isUnrecorded =
+    hold.end?.order !== undefined && !hold.marks?.isSettled && hold.marks?.payment === undefined;
+  const isFirst =
+    isUnrecorded && holdRules.of(market).refusesOtherPayments
+      ? reference === (state ? state.order : hold).reference
+      : first === payment;
+  if (hasFinalOutcome(hold) ? isFirst || isCorrectedId : changed === undefined)
     return settleHold(transaction, hold, request, payment);
-  // A confirmation without `ifExpired` may have named a basket or a checkout session, whose only payment this is.
+  // A confirmation without `ifExpired` may have named nothing, a basket or a checkout session, whose only payment this is.
   if (hold.end?.order !== undefined && !hold.marks?.isSettled)
     return { reason: "payment-in-doubt", order: hold.end.order } as const;
   // Invalid amounts indicate a bug in the shop's program. Record no outcome for the payment, so that the shop can send
@@ -255,7 +262,7 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
   if (refused.length >= refusedPaymentsMax) return { reason: "too-many-payments" } as const;
   const cause = changed?.reason ?? refundCause ?? "paid-twice";
   refusePayment(transaction, hold, { payment, cause }, reference);
-  return changed ?? answerForRefusedPayment(hold, cause);
+  return changed ?? answerForRefusedPayment(market, hold, cause);
 }
 
 const settleCommand = command({

@@ -115,6 +115,8 @@ export const holdRules = defineRuleSet(
     keepsConfirmedPayment: false,
     /** Whether a reference that a buyer chose stays with the hold. If not, it can become the order's payment. */
     distrustsBuyersReference: false,
+    /** Whether a payment is answered with its hold's order only if it is known to have bought that order. */
+    refusesOtherPayments: false,
   },
   {
     [journalSince]: { activeHoldLinesMax: 100_000 },
@@ -129,6 +131,7 @@ export const holdRules = defineRuleSet(
       blamesAdjustments: true,
       keepsConfirmedPayment: true,
       distrustsBuyersReference: true,
+      refusesOtherPayments: true,
     },
   },
 );

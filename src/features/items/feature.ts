@@ -4,7 +4,7 @@
  */
 
 import type { RecordOf } from "../../lib/codec.ts";
-import { boolean, integer, optional, record, signed, varint } from "../../lib/codec.ts";
+import { boolean, constant, integer, optional, record, signed, varint } from "../../lib/codec.ts";
 import { command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
@@ -24,7 +24,7 @@ import { findLocation } from "../../market/stock/locations.ts";
 import { itemName, itemText, price } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { singleItemWork } from "../../market/values/work.ts";
-import { integritySince, journalSince } from "../../market/versions.ts";
+import { integritySince, journalSince, safeDefaultsSince } from "../../market/versions.ts";
 import {
   additionRefusals,
   editRefusals,
@@ -162,10 +162,15 @@ const editCommand = command({
   ...editCommandDefaults,
   kind: "edit-item",
   code: 17,
-  since: (request) => Math.max(journalSince, minRulesForTerms(request)),
+  since: (request) => Math.max(request.force ? safeDefaultsSince : journalSince, minRulesForTerms(request)),
   later: {
     code: 55,
-    body: { ...linkFields, location: optional(4, locationName), options: optional(8, variantOptions) },
+    body: {
+      ...linkFields,
+      location: optional(4, locationName),
+      options: optional(8, variantOptions),
+      force: optional(16, constant(true)),
+    },
   },
   body: {
     item: itemReference(1, 2),

@@ -2,7 +2,7 @@
 import type { ItemId } from "../../lib/units.ts";
 import type { ItemDefinition } from "../../market/definition/definition.ts";
 import { defineRuleSet } from "../../market/rules.ts";
-import { integritySince } from "../../market/versions.ts";
+import { integritySince, safeDefaultsSince } from "../../market/versions.ts";
 import type { ItemEdit } from "./edit-fields.ts";
 
 export const linkRules = defineRuleSet(
@@ -17,13 +17,17 @@ export const linkRules = defineRuleSet(
      * purchases is one row.
      */
     renamedRowsMax: 100_000,
+    /** Whether an item that has been sold gets a new component only with `force`. */
+    asksAboutEarlierSales: false,
   },
-  { [integritySince]: { protectsLinks: true } },
+  { [integritySince]: { protectsLinks: true }, [safeDefaultsSince]: { asksAboutEarlierSales: true } },
 );
 
 export interface LinkEdit extends Pick<ItemEdit, "product" | "uses" | "terms"> {
   /** The id of an existing item, or the name of one that is being added. */
   readonly item: ItemId | string;
+  /** The caller has allowed for the item's earlier sales in the stock of its new components. */
+  readonly force?: true;
 }
 
 export const changesLinks = ({ product, uses }: Pick<ItemEdit, "product" | "uses">): boolean =>

@@ -24,3 +24,6 @@ export const admission = record("an admission", {
   lot: integer(0, 2 ** lotBits - 1, "a lot"),
 });
 export type Admission = CodecValue<typeof admission>;
+
+/** Stands in the place of a ticket if the caller asks to skip the queue. Its `sale` is that of no real sale. */
+export const queueSkipped: Admission = { sale: [0, 0, 0, 0], customer: "", arrival: 0, lot: 0 };

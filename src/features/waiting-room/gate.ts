@@ -1,6 +1,6 @@
 /**
  * Restricts who may order or hold the items of a running sale. A customer needs an admission from the waiting room,
- * which can be used once. The market's administrators need none.
+ * which can be used once. The market's administrators can ask to skip the queue.
  */
 import { choice, type ValueOf } from "../../lib/codec.ts";
 import { equalHash } from "../../lib/hash128.ts";
@@ -9,6 +9,7 @@ import { refusal } from "../../market/state/reply.ts";
 import { putRow, type Transaction } from "../../market/state/transaction.ts";
 import { outOfRange, quantityRefusalFields } from "../../market/stock/stock-refusals.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
+import { safeDefaultsSince } from "../../market/versions.ts";
 import { apiKeysTable } from "../access/tables.ts";
 import { holdRules } from "../holds/requests.ts";
 import { type HoldRow, holdsTable } from "../holds/tables.ts";
@@ -18,7 +19,7 @@ import {
   takenLines,
   type UnitsToTake,
 } from "../holds/taken-lines.ts";
-import type { Admission } from "../orders/admission.ts";
+import { type Admission, queueSkipped } from "../orders/admission.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
 import { isPresaleAdmission, issuedAdmissionsTable } from "./presale.ts";
 import { countSaleUnits, lineForItem } from "./sale-units.ts";
@@ -108,7 +109,9 @@ const saleUnitsAlreadyHeld = (market: Market, sale: SaleRow, { hold }: UnitsToTa
     hold?.lines.map(({ id, quantity }) => lineForItem(itemWithId(market, id), quantity)) ?? [],
   );
 
-function isAdministrator({ market, actor }: Transaction): boolean {
+function skipsQueue({ market, actor }: Transaction, { admission }: UnitsToTake): boolean {
+  const isAskedFor = admission !== undefined && equalHash(admission.sale, queueSkipped.sale);
+  if (!isAskedFor && market.rules.version >= safeDefaultsSince) return false;
   if (actor?.key === undefined || actor.buyer !== undefined) return false;
   return (
     actor.key.id === 0 || rowsOf(market, apiKeysTable).get(actor.key.id)?.scopes.includes("admin") === true
@@ -171,7 +174,7 @@ export const {
   applies: (market) => tableIndexOf(market, salesTable).byName.size > 0,
   decide(transaction, taking, decide) {
     const { market } = transaction;
-    if (isAdministrator(transaction)) return storeSaleIdsInHold(transaction, taking, decide());
+    if (skipsQueue(transaction, taking)) return storeSaleIdsInHold(transaction, taking, decide());
     let spent: SaleRow | undefined;
     for (const sale of new Set(taking.lines.flatMap(({ item }) => salesCoveringItem(market, item)))) {
       const requested = netSaleUnitsRequested(market, sale, taking);

@@ -9,6 +9,7 @@ import { choice, type ValueOf } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { ProductRequest } from "../../market/items/item-links.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
+import { unitsSold } from "../../market/items/item-stock.ts";
 import { variantsOf } from "../../market/items/item-table.ts";
 import { applyTermsChange, type ItemTerms, stricterTerms } from "../../market/items/item-terms.ts";
 import { itemWithId, type Market, resolveItem, rowsOf, tableIndexOf } from "../../market/state/market.ts";
@@ -22,7 +23,7 @@ import { type SaleRow, salesTable } from "./tables.ts";
 
 const protectionFields = {
   name: itemName,
-  why: choice(["leaves-sale", "two-sales", "loses-terms", "held", "too-large"]),
+  why: choice(["leaves-sale", "two-sales", "loses-terms", "held", "too-large", "sold"]),
   /** The name of the sale, product or bundle component that prevents the edit. */
   by: itemName,
 };
@@ -243,6 +244,25 @@ function checkNewComponentsAgainstHolds(before: LinkPlan, after: LinkPlan): Refu
 }
 
 /**
+ * Refuses to give an item a new component, if its earlier buyers may need that component's units too, as tickets need a
+ * hall's seats. Only the caller knows whether the stock allows for them. What has been shipped needs nothing from a shelf.
+ */
+function checkEarlierSales(
+  before: LinkPlan,
+  after: LinkPlan,
+  { item, force }: LinkEdit,
+): Refusal | undefined {
+  const { market } = after;
+  if (typeof item === "string" || force || !linkRules.of(market).asksAboutEarlierSales) return undefined;
+  const [sold, had] = [itemWithId(market, item), plannedComponentsOf(before, item)];
+  const quota = plannedComponentsOf(after, item).find(({ id }) => {
+    const isOnShelf = typeof id !== "string" && itemWithId(market, id).terms?.requiresShipping;
+    return !had.some((use) => use.id === id) && (isOnShelf ? (sold.committed ?? 0) : unitsSold(sold)) > 0;
+  });
+  return quota && protectionRefusal(market, item, "sold", itemNameOf(market, quota.id));
+}
+
+/**
  * Checks edits of products and components, without changing anything. Returns a refusal, or the products that must be
  * renamed before the edits are applied.
  */
@@ -262,5 +282,7 @@ export function checkLinkEdits(market: Market, edits: readonly LinkEdit[]): Refu
     for (const key of affectedItems(before, after)) refused ??= checkSaleMembership(before, after, key);
   for (const edit of after.edits.values()) refused ??= checkLeavingProduct(after, edit);
   for (const edit of edits) refused ??= checkJoiningProduct(after, edit);
-  return refused ?? checkNewComponentsAgainstHolds(before, after) ?? after.renames;
+  refused ??= checkNewComponentsAgainstHolds(before, after);
+  for (const edit of after.edits.values()) refused ??= checkEarlierSales(before, after, edit);
+  return refused ?? after.renames;
 }

@@ -123,7 +123,9 @@ const wordingsByReason: Readonly<
     ({
       "leaves-sale": `This edit would take “${name}” out of the running sale “${by}”, so that it could be bought without a ticket. End the sale first.`,
       "loses-terms": `“${name}” would escape the limits or other terms of the product “${by}”. Remove those first.`,
+      sold: `“${name}” has earlier sales, which the stock of “${by}” does not count. If those buyers need “${by}” too, lower its stock first. Then link the item under “Edit” on its page, and tick the box that appears.`,
     })[why ?? ""],
+  "not-admitted": "These items are in a sale with a queue. Only an admin can sell ahead of it.",
   "already-waiting": ({ name }) => `This customer waits for “${name}” already, or has its units in a hold.`,
   "location-not-found": ({ location }) => `There is no location “${location}”.`,
   "sale-not-found": "There is no such sale.",

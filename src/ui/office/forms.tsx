@@ -170,13 +170,23 @@ export function DialogButton(props: DialogProps): JSX.Element {
 /** “Review” turns into the save button after one click, so the second click of a double click must be ignored. */
 const ignoreDoubleClick = (event: MouseEvent): void => void (event.detail > 1 && event.preventDefault());
 
+/** Returns the checkbox with which the user can insist after this refusal, if there is one. */
+function insistenceFor({ details }: RequestRefusedError, isAdmin: boolean): FieldProps | undefined {
+  if (details.reason === "not-admitted" && isAdmin)
+    return { name: "skipQueue", label: "Sell ahead of the sale's queue" };
+  return "why" in details && details.why === "sold"
+    ? { name: "force", label: "The stock of the used items allows for the earlier sales" }
+    : undefined;
+}
+
 function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   const { label, title = label, submit = label, kind, preview, children, closed } = props;
-  const { done, beginAttempt, money } = useOffice();
+  const { done, beginAttempt, money, may } = useOffice();
   const dialog = useRef<HTMLDialogElement>(null);
   const before = useRef<FormValues>({});
   const [isBusy, setBusy] = useState(false);
   const [failure, setFailure] = useState("");
+  const [insistence, setInsistence] = useState<FieldProps>();
   const [effect, setEffect] = useState("");
   const [review, setReview] = useState<PreparedChange>();
   /** The reviews that may have been saved, by the form's values. Reviewing those again could make a second request. */
@@ -227,6 +237,8 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
         sent.delete(key);
         setReview(undefined);
       }
+      if (error instanceof RequestRefusedError)
+        setInsistence(insistenceFor(error, may("admin")) ?? insistence);
       isInDoubt.current ||=
         error instanceof RequestRefusedError && error.details.reason === "outcome-unknown";
       const isOutdated = error instanceof RequestRefusedError && error.details.reason === "order-changed";
@@ -251,7 +263,10 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
     <dialog ref={dialog} aria-label={title} onClose={onClose} onCancel={onCancel}>
       <form onSubmit={(event) => void onSubmit(event)} onInput={onInput}>
         <h2>{title}</h2>
-        <div class="fields">{children}</div>
+        <div class="fields">
+          {children}
+          {insistence && <Field {...insistence} type="checkbox" />}
+        </div>
         {preview && <p aria-live="polite">{effect}</p>}
         <div ref={summary} aria-live="polite">
           {review?.summary}

@@ -16,6 +16,7 @@ export function itemChangeBody(edited: FormValues, decimals: number): object {
   const change = ([name, text]: readonly [string, string]): readonly [string, unknown] => {
     if (name === "price") return ["priceMinor", parseAmountField(name, text, decimals)];
     if (name === "options") return [name, Object.fromEntries(nonEmptyLines(text).map(parseOptionLine))];
+    if (name === "force") return [name, text !== ""];
     if (text === "") return [name, null];
     if (name === "uses") return [name, pickedFromForm(text)];
     const kind = termKindOf(name);

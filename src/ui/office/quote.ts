@@ -182,4 +182,5 @@ export const purchaseRequestBody = ({ lines, adjustments }: Purchase, values: Fo
   ...(values.customer && { customer: values.customer }),
   ...(values.reference && { reference: values.reference }),
   ...(values.address && { metadata: { address: values.address } }),
+  ...(values.skipQueue && { skipQueue: true }),
 });

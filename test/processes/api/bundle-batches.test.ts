@@ -29,7 +29,12 @@ function postBatch(id: number, count: number, key?: string) {
 }
 
 async function turnIntoBundle(name: string): Promise<void> {
-  dataOf(await call(`${market().url}/goods/${name}`, { method: "PATCH", body: { uses: bundleComponents } }));
+  dataOf(
+    await call(`${market().url}/goods/${name}`, {
+      method: "PATCH",
+      body: { uses: bundleComponents, force: true },
+    }),
+  );
 }
 
 test("repeating an accepted batch of orders returns the original reply, even if the batch would now be refused as too large", async () => {

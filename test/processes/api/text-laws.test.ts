@@ -285,7 +285,7 @@ law(
       const edit = oneOf(
         () => ok(`PATCH /product-groups/${oneOf(...products)}`, drawTerms()),
         () => ok(`PATCH /items/${oneOf(...parts, ...bundles)}`, drawTerms()),
-        () => ok(`PATCH /items/${oneOf(...bundles)}`, { uses: drawUses() }),
+        () => ok(`PATCH /items/${oneOf(...bundles)}`, { uses: drawUses(), force: true }),
         () => ok(`PATCH /items/${parts[4]}`, { product: products[0] }),
       );
       if (round > 0) await edit();

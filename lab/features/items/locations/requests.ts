@@ -103,7 +103,12 @@ function buildWriteRequest(
       return jsonRequest("PATCH", clients.itemPath(change.item), { ...fields, item: undefined });
     case "edit": {
       const uses = change.uses && Object.entries(change.uses).map(([name, units]) => ({ name, units }));
-      const body = { ...fields, item: undefined, uses: uses?.length === 0 ? null : uses };
+      const body = {
+        ...fields,
+        item: undefined,
+        uses: uses?.length === 0 ? null : uses,
+        force: uses && true,
+      };
       return jsonRequest("PATCH", clients.itemPath(change.item), body);
     }
     case "limit":

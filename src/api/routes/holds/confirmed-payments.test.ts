@@ -40,7 +40,7 @@ test("after a confirmation without ifExpired, another reference is refused until
 
 test("a confirmation that keeps or repeats the hold's reference, or comes from a stranger, names no payment", async (t) => {
   const token = "the-shop-s-token";
-  const { ok } = await shopFor(t, { token });
+  const { ok, refused } = await shopFor(t, { token });
   const asShop = { authorization: `Bearer ${token}` };
   for (const [reference, caller] of [
     ["basket-1", asShop],
@@ -49,8 +49,25 @@ test("a confirmation that keeps or repeats the hold's reference, or comes from a
   ] as const) {
     const { id } = await ok("POST /holds", { name: "FishCo", quantity: 1, reference: "basket-1" });
     const { number } = await ok(`POST /holds/${id}/confirm`, { reference }, caller);
-    assert.equal((await ok(`POST /holds/${id}/confirm`, callback("pay-1"), asShop)).number, number);
+    const confirm = `POST /holds/${id}/confirm`;
+    assert.equal((await refused("payment-in-doubt", confirm, callback("pay-1"), asShop)).order, number);
+    assert.equal((await ok(confirm, callback(reference ?? "basket-1"), asShop)).number, number);
+    await ok(`POST /orders/${number}/payment`, { paid: "provider", reference: "pay-1" }, asShop);
+    assert.equal((await ok(confirm, callback("pay-1"), asShop)).reference, "pay-1");
   }
+});
+
+test("after an upgrade, only the payment that bought an order under the rules of 1.0 is answered with it", async (t) => {
+  const { ok, refused, newHold, upgrade } = await startShop(t, { rules: 15 });
+  const [confirmed, settled] = [await newHold(), await newHold()];
+  await ok(confirmed, { reference: "pay-1" });
+  await ok(settled, callback("pay-1"));
+  for (const confirm of [confirmed, settled])
+    assert.equal((await ok(confirm, callback("pay-2"))).reference, "pay-1");
+  await upgrade();
+  await refused("payment-in-doubt", confirmed, callback("pay-2"));
+  await refused("refund-due", settled, callback("pay-2"));
+  for (const confirm of [confirmed, settled]) await ok(confirm, callback("pay-1"));
 });
 
 test("a forgotten `included` is refused with both sums, and the corrected call succeeds under the same key", async (t) => {
@@ -89,7 +106,7 @@ test("in drawn checkouts, a hold keeps the first right payment, and the feed has
       if (isRight) kept ??= reference;
       if (isRight && reference !== kept && !isInDoubt) toRefund.add(reference);
       const answer = error?.reason ?? (data.reference === reference ? "ordered" : "other order");
-      const ofOther = toRefund.has(reference) ? "other order" : "invalid-adjustments";
+      const ofOther = toRefund.has(reference) ? "refund-due" : "invalid-adjustments";
       assert.equal(
         answer,
         reference === kept ? "ordered" : isInDoubt ? "payment-in-doubt" : ofOther,

@@ -34,19 +34,19 @@ export const api = featureApi({
     "shipped-before-restore": {
       status: 409,
       meaning:
-        "This hold or idempotency key already led to an order whose goods were shipped, but a restore from a backup has dropped that order. Do not refund the payment, and do not place the order again.",
+        "This hold or idempotency key already led to an order that was shipped, refunded or cancelled, but a restore from a backup has dropped that order. Do not refund the payment, and do not place the order again.",
       isFinal: true,
       facts: { order: integer },
       message: ({ order }) =>
-        `Goods for this purchase were shipped under order ${order}, before a restore dropped that order. Nothing was ordered now. Do not refund or order again until you have checked that order's payment and parcels in the restore's files.`,
+        `This purchase was shipped, refunded or cancelled as order ${order}, before a restore dropped that order. Nothing was ordered now. Do not refund or order again until you have checked that order's payment and parcels in the restore's files.`,
     },
     "payment-in-doubt": {
       status: 409,
       meaning:
-        "The hold became `order` by a confirmation with another `reference` and no `ifExpired`. Bazaar cannot tell whether that named another payment, or only a basket. Check at your provider before you refund.",
+        "The hold became `order` by a confirmation without this `reference` and without `ifExpired`. Bazaar cannot tell whether that was for another payment. Check at your provider before you refund.",
       facts: { order: integer },
       message: ({ order }) =>
-        `This hold became order ${order} by a confirmation with another reference and no ifExpired. Nothing was decided. If that reference is another payment, refund this one. Otherwise send this payment's id to POST /orders/${order}/payment, and repeat this request. From now on, send ifExpired and the payment's id with every confirmation.`,
+        `This hold became order ${order} by a confirmation without this reference and without ifExpired. Nothing was decided. If that was for another payment, refund this one. Otherwise send this payment's id to POST /orders/${order}/payment, and repeat this request. From now on, send ifExpired and the payment's id with every confirmation.`,
     },
     "too-many-payments": {
       status: 409,

@@ -23,11 +23,12 @@ async function startShopWithHold(t: TestContext, options?: WorldOptions) {
 
 describe("settling a payment for a hold", { concurrency: true }, () => {
   test("a payment for an active hold creates one order, however often it is repeated and with any idempotency key", async (t) => {
-    const { ok, pay, id } = await startShopWithHold(t);
+    const { ok, refused, pay, id } = await startShopWithHold(t);
     const key = { "idempotency-key": "second" };
     const [first, ...others] = await Promise.all([ok(...pay()), ok(...pay()), ok(...pay({}, key))]);
-    others.push(await ok(...pay({}, key)), await ok(...pay({ reference: "pay-2" })));
+    others.push(await ok(...pay({}, key)), await ok(...pay()));
     assert.deepEqual(others, [first, first, first, first]);
+    assert.equal((await refused("refund-due", ...pay({ reference: "pay-2" }))).cause, "paid-twice");
     assert.deepEqual([(await ok("GET /orders")).length, (await ok(`GET /holds/${id}`)).settled], [1, true]);
   });
 
@@ -123,9 +124,10 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
     const repeatAll = async (): Promise<void> => {
       await forget();
       for (const reference of ["pay-1", "pay-2"]) await refused("hold-changed", ...pay({ reference }));
-      for (const reference of ["pay-3", "pay-4"])
-        for (const totalMinor of [100, 1])
-          assert.equal((await ok(...pay({ reference, totalMinor }))).number, 0);
+      for (const totalMinor of [100, 1]) {
+        assert.equal((await ok(...pay({ reference: "pay-3", totalMinor }))).number, 0);
+        await refused("refund-due", ...pay({ reference: "pay-4", totalMinor }));
+      }
     };
     const refunds = async (): Promise<string[]> =>
       (await ok("GET /changes?after=0")).flatMap(({ cause, reference }: Record<string, string>) =>
@@ -175,7 +177,11 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
   test("a late payment needs no waiting-room ticket if its hold was made during the sale", async (t) => {
     const { ok } = await shopFor(t);
     await ok("POST /sales", { name: "drop", items: ["FishCo"] });
-    const { id } = await ok("POST /holds", { name: "FishCo", quantity: 1 }, localTokenHeaders);
+    const { id } = await ok(
+      "POST /holds",
+      { name: "FishCo", quantity: 1, skipQueue: true },
+      localTokenHeaders,
+    );
     await ok(`DELETE /holds/${id}`);
     await ok(`POST /holds/${id}/confirm`, { ifExpired: "retake" });
   });

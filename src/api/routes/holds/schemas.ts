@@ -32,7 +32,7 @@ import {
   timestamp,
 } from "../../http/schemas/replies.ts";
 import { limit, type PathParameter, parameter, queryInteger } from "../../http/schemas/url.ts";
-import { ticketField } from "../../services/waiting-room/ticket.ts";
+import { admissionFields } from "../../services/waiting-room/ticket.ts";
 import { adjustmentsField, metadataChangeField, metadataField } from "../orders/fields/detail-fields.ts";
 import { restockField } from "../orders/fields/restock.ts";
 import {
@@ -91,17 +91,17 @@ export const holdChangeBody = publishAs(
       ...durationFields,
       lines: optional(lineList),
       version: expectedVersionField,
-      ...ticketField,
+      ...admissionFields,
       metadata: optional(metadataChangeField),
     }),
     ({ expiresIn: seconds, metadata, ...body }) => {
       if (metadata !== undefined)
-        return (seconds ?? body.lines ?? body.version ?? body.ticket) === undefined
+        return (seconds ?? body.lines ?? body.version ?? body.ticket ?? body.skipQueue) === undefined
           ? { metadata }
           : invalid("metadata cannot be changed together with other fields; send two requests");
       if (body.lines === undefined) {
         if (seconds === undefined) return missingField("expiresIn", expiresInField);
-        const extra = (["version", "ticket"] as const).find((name) => body[name] !== undefined);
+        const extra = (["version", "ticket", "skipQueue"] as const).find((name) => body[name] !== undefined);
         return extra === undefined
           ? { seconds }
           : invalid(
@@ -119,7 +119,7 @@ export const holdChangeBody = publishAs(
     oneOf: [
       object("an extension", { expiresIn: expiresInField }),
       object("new metadata", { metadata: metadataChangeField }),
-      object("new lines", { lines: linesSchema("buy"), version: expectedVersionField, ...ticketField }),
+      object("new lines", { lines: linesSchema("buy"), version: expectedVersionField, ...admissionFields }),
     ],
     examples: [{ expiresIn: 1 }],
   },

@@ -35,7 +35,7 @@ function orderOfOtherPayment(
 }
 
 /**
- * A shop refunds a payment if the answer has another `reference`. So a payment that the order has ever named sees its
+ * Programs for 1.0 refund a payment if the answer has another `reference`. So a payment that the order has ever named sees its
  * own, whatever staff have corrected since, unless the hold had already refused it.
  */
 function orderForPayment(

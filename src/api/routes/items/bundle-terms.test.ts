@@ -44,7 +44,7 @@ test("a returned or cancelled bundle stops counting towards the customer's purch
   await ok(`DELETE /holds/${earlier.id}`);
   assert.equal(await left(), 1);
   await ok("PATCH /stocks/LP", { coversBundles: false });
-  await ok("PATCH /stocks/Pair", { uses: [{ name: "FishCo" }] });
+  await ok("PATCH /stocks/Pair", { uses: [{ name: "FishCo" }], force: true });
   await ok(`POST /orders/${number}/return`, { lines: [{ line: 0, quantity: 1 }] });
   assert.equal(await left(), 3);
   await ok(`POST /orders/${number}/cancel`);

@@ -7,7 +7,7 @@ import { salePeriodProblem } from "../../../market/items/item-terms.ts";
 import { termNames } from "../../../market/items/term-declarations.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { noteField } from "../../http/route.ts";
-import { integerIn, newName, newText, price, sku, text } from "../../http/schemas/fields.ts";
+import { flag, integerIn, newName, newText, price, sku, text } from "../../http/schemas/fields.ts";
 import type { Reader, ValuesOf } from "../../http/schemas/reader.ts";
 import {
   annotate,
@@ -161,6 +161,12 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
       "A bundle's components: the other items whose stock each sale of this item takes.",
       componentsField,
     ),
+    force: optional(
+      describe(
+        "With `uses`: if true, the new components' stock already allows for this item's earlier sales.",
+        flag,
+      ),
+    ),
     ...termFields,
   };
   const read = (body: ValuesOf<typeof fields>): ItemChange | Invalid => {
@@ -177,8 +183,11 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
       product: _,
       options: __,
       uses: ___,
+      force,
       ...texts
     } = split.others;
+    if (force !== undefined && body.uses === undefined)
+      return invalid('force applies only to a change of components; add "uses", or leave it out');
     const { options, ...withoutOptions } = body;
     const keepsProduct = options !== undefined && body.product === undefined;
     const links = readLinks(keepsProduct ? withoutOptions : body);
@@ -187,7 +196,12 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
       return invalid(
         'location applies only to a change of stock; add "delta", or both "onHand" and "expected"',
       );
-    const later = { ...links, ...(keepsProduct && { options }), ...(location !== undefined && { location }) };
+    const later = {
+      ...links,
+      ...(keepsProduct && { options }),
+      ...(location !== undefined && { location }),
+      ...(force && { force }),
+    };
     const amounts = {
       ...(priceMinor !== undefined && { priceMinor }),
       ...(delta !== undefined && { delta }),

@@ -75,7 +75,7 @@ describe("bundles (items that use another item's stock)", { concurrency: true },
     const { ok, add, left, quantities } = await startConcertShop(t);
     const { number } = await ok("POST /orders", bodyWithLines({ Family: 2, Adult: 1 }));
     await add("Tent", { quantity: 50 });
-    await ok("PATCH /stocks/Family", { uses: [{ name: "Tent", units: 5 }] });
+    await ok("PATCH /stocks/Family", { uses: [{ name: "Tent", units: 5 }], force: true });
     await ok(`POST /orders/${number}/return`, { lines: [{ line: 0, quantity: 1 }] });
     const sold = () =>
       Promise.all(

@@ -228,7 +228,7 @@ describe("a customer's place in a waiting list", { concurrency: true }, () => {
     await join("bob");
     await ok("POST /sales", { name: "drop", items: ["Rare"], opensAt: "2030-01-01T00:00:00Z" });
     await restock(3);
-    const one = { name: "Rare", quantity: 1, customer: "ann" };
+    const one = { name: "Rare", quantity: 1, customer: "ann", skipQueue: true };
     const { number } = await ok("POST /orders", one, localTokenHeaders);
     const [first, second] = [
       await ok("POST /holds", one, localTokenHeaders),

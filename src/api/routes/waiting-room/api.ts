@@ -213,7 +213,7 @@ const saleStateRoute = (action: string, state: PublicSale["state"], summary: str
 const routes: readonly Route<WaitingRooms>[] = [
   route("POST /sales", {
     summary:
-      "Create a sale, in which buyers queue for some items. From now until the sale ends, an order or hold of these items needs the `ticket` of an admitted buyer, or a key with the scope `admin`.",
+      "Create a sale, in which buyers queue for some items. From now until the sale ends, an order or hold of these items needs the `ticket` of an admitted buyer, or `skipQueue` from a key with the scope `admin`.",
     allow: allowOperators("stock"),
     body: newSaleBody,
     reply: data(saleReply),
@@ -322,7 +322,7 @@ const routes: readonly Route<WaitingRooms>[] = [
 
 const admissionAdvice = {
   "no-ticket":
-    "Its units need a ticket of this sale: join its queue, wait until you are admitted, and send the ticket with this request.",
+    "Its units need a ticket of this sale: join its queue, wait until you are admitted, and send the ticket with this request. An admin key can send skipQueue instead.",
   "other-customer": "The ticket belongs to another customer. Send the customer that joined the queue.",
   waiting: "The ticket is not admitted yet. Keep polling the queue until it admits the ticket.",
   missed: "The ticket's admission has expired. Ask the queue for a new place.",
@@ -339,6 +339,8 @@ const itemProtectedMessages = {
     `${item} would escape the limits or other terms of the product ${product}. Remove those first, or rename the whole product with PATCH /product-groups/{name}.`,
   held: (item: string, quota: string) =>
     `${item} cannot start to use the stock of ${quota} while units of it are held, because that stock would not count them. Wait until these holds have ended, or release them.`,
+  sold: (item: string, quota: string) =>
+    `${item} has earlier sales, which the stock of ${quota} does not count. If those buyers need ${quota} too, lower its stock by their units. Then set the item's uses with "force": true, or in the back office. An import cannot do that.`,
   "too-large": (_: string, product: string) =>
     `Renaming ${product} would change too many variants and per-customer purchase counts at once. Rename fewer products at a time, or keep this name.`,
 } as const;
@@ -381,7 +383,7 @@ export const api = featureApi({
     "item-protected": {
       status: 409,
       meaning:
-        "The edit of the item would let buyers bypass a sale's queue or a limit. `by` names the sale, product or quota that would be bypassed (docs/build/waiting-room.md).",
+        "The edit of the item would let buyers bypass a sale's queue, a limit or a quota. `by` names the sale, product or quota that would be bypassed (docs/build/waiting-room.md).",
       facts: { name: string, why: stringEnum(...Object.keys(itemProtectedMessages)), by: string },
       message: ({ name, why, by }) => itemProtectedMessages[why](quote(name), quote(by)),
     },

@@ -33,7 +33,7 @@ async function startShopWithSale(t: TestContext, sale: object = { items: ["Rare"
 }
 
 describe("sales with a waiting room", { concurrency: true }, () => {
-  test("during a sale, every order or hold for its items needs a ticket, unless it comes from an admin key", async (t) => {
+  test("during a sale, every order or hold for its items needs a ticket, unless an admin key asks to skip the queue", async (t) => {
     const { ok, why, send, world, quantities } = await startShopWithSale(t);
     const [admin, web] = [await addKey(world, "admin"), await addKey(world, "checkout")];
     const { id } = await ok("POST /holds", { name: "Other", quantity: 1 });
@@ -44,10 +44,37 @@ describe("sales with a waiting room", { concurrency: true }, () => {
     assert.equal(await why(`PATCH /holds/${id}`, bodyWithLines({ Rare: 1 })), "no-ticket");
     assert.equal((await send("POST /orders/batch", { orders: [rare] })).data[0].error.code, 403);
     assert.deepEqual(await quantities("Rare"), [2]);
-    await ok("POST /orders", rare, bearer(admin.secret));
+    const [asAdmin, skipping] = [bearer(admin.secret), { ...rare, skipQueue: true }];
+    const { ticket } = await ok("POST /sales/drop/queue", { customer: "ann" });
+    assert.equal(await why("POST /orders", rare, asAdmin), "no-ticket");
+    assert.equal(await why("POST /holds", { ...skipping, customer: "ann", ticket }, asAdmin), "waiting");
+    for (const caller of [{}, bearer(web.secret), await buyerTokenHeaders(admin, "ann")])
+      assert.equal(await why("POST /holds", skipping, caller), "no-ticket");
+    await ok("PATCH /stocks/Rare", { delta: 4 });
+    await ok("POST /orders", skipping, asAdmin);
+    await ok("POST /holds", skipping, asAdmin);
+    await ok(`PATCH /holds/${id}`, { lines: [rare], skipQueue: true }, asAdmin);
+    const { number } = await ok("POST /orders", { name: "Other", quantity: 1 });
+    const exchange = { return: [{ line: 0, quantity: 1 }], lines: [rare] };
+    assert.equal(await why(`POST /orders/${number}/exchange`, exchange, asAdmin), "no-ticket");
+    await ok(`POST /orders/${number}/exchange`, { ...exchange, skipQueue: true }, asAdmin);
+    const [skipped, queued] = await ok("POST /orders/batch", { orders: [skipping, rare] }, asAdmin);
+    assert.deepEqual(
+      [skipped.error, queued.error.why, await quantities("Rare")],
+      [undefined, "no-ticket", [1]],
+    );
     await ok("POST /orders", { ...rare, type: "sell" });
     await ok("POST /sales/drop/end");
     await ok("POST /orders", rare);
+  });
+
+  test("under the rules of 1.0, an admin key skips the queue whether it asks to or not", async (t) => {
+    const { ok, add, world } = await shopFor(t, { rules: 15 });
+    await add("Rare", { quantity: 2 });
+    await ok("POST /sales", { name: "drop", items: ["Rare"] });
+    const asAdmin = bearer((await addKey(world, "admin")).secret);
+    for (const skipQueue of [false, true])
+      await ok("POST /orders", { name: "Rare", quantity: 1, skipQueue }, asAdmin);
   });
 
   test("a buyer who queues before a sale opens gets one lottery rank, which can be verified from the published seed", async (t) => {
@@ -121,7 +148,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
   test("a buyer who lets their admission expire gets a new ticket at the back of the queue", async (t) => {
     const { ok, waitFor, visit, why, world } = await startShopWithSale(t);
     const first = await waitFor("admitted", { customer: "ann" });
-    const { id } = await ok("POST /holds", { name: "Rare", quantity: 2 }, localTokenHeaders);
+    const { id } = await ok("POST /holds", { name: "Rare", quantity: 2, skipQueue: true }, localTokenHeaders);
     world.market.tick(62);
     assert.equal(
       await why("POST /orders", { name: "Rare", quantity: 1, customer: "ann", ticket: first.ticket }),
@@ -136,7 +163,11 @@ describe("sales with a waiting room", { concurrency: true }, () => {
 
   test("a paused sale admits nobody, and its queued buyers keep their priority over the item's waiting list", async (t) => {
     const { ok, waitFor, visit, beCounted, world, quantities } = await startShopWithSale(t);
-    const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, localTokenHeaders);
+    const { number } = await ok(
+      "POST /orders",
+      { name: "Rare", quantity: 2, skipQueue: true },
+      localTokenHeaders,
+    );
     const entry = await ok("POST /waiting-list", { name: "Rare", customer: "bob", quantity: 2 });
     assert.equal((await ok("POST /sales/drop/pause")).status, "paused");
     await ok(`POST /orders/${number}/cancel`);
@@ -170,7 +201,11 @@ describe("sales with a waiting room", { concurrency: true }, () => {
 
   test("units that a customer on the waiting list declines are offered to the next customer on that list, not to buyers in the waiting room", async (t) => {
     const { ok, waitFor, visit, beCounted, world } = await startShopWithSale(t);
-    const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, localTokenHeaders);
+    const { number } = await ok(
+      "POST /orders",
+      { name: "Rare", quantity: 2, skipQueue: true },
+      localTokenHeaders,
+    );
     const join = (customer: string) => ok("POST /waiting-list", { name: "Rare", quantity: 2, customer });
     const [first, second] = [await join("ann"), await join("bob")];
     const { ticket } = await waitFor("sold-out", { customer: "cy" });

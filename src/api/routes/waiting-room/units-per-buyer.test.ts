@@ -255,7 +255,7 @@ test("an admitted buyer cannot exceed `unitsPerBuyer` by ordering a multipack, e
   await ok("POST /sales/drop/admissions", ann);
   await refused("admission-limit", exchange, { ...one, ...taking({ LP: 4 }) });
   await ok(exchange, { ...one, ...taking({ LP: 3 }) });
-  await ok("POST /orders", bodyWithLines({ LP: 5 }), localTokenHeaders);
+  await ok("POST /orders", { ...bodyWithLines({ LP: 5 }), skipQueue: true }, localTokenHeaders);
 });
 
 test("a new sale gets a default `unitsPerBuyer` that follows the configured limits, but always allows buying one bundle", async (t) => {

@@ -4,13 +4,14 @@
  * the customer's lot (their lottery number).
  */
 import { hash } from "node:crypto";
-import type { Admission } from "../../../features/orders/admission.ts";
+import { type Admission, queueSkipped } from "../../../features/orders/admission.ts";
 import { lotteryHexDigits } from "../../../features/waiting-room/admission.ts";
 import { formatHash, type Hash128, parseHash } from "../../../lib/hash128.ts";
 import { createHmacFunction, isSameSignature } from "../../../lib/hmac.ts";
 import { type ErrorKind, type Problem, problem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
-import { describe, field, mustBe, optionalOrNull } from "../../http/schemas/reader.ts";
+import { flag } from "../../http/schemas/fields.ts";
+import { describe, field, mustBe, optional, optionalOrNull } from "../../http/schemas/reader.ts";
 
 type SecretSource = Pick<RouteContext["idempotencyKeys"], "secretFor">;
 
@@ -29,7 +30,15 @@ export const ticketField = {
   ),
 };
 
-export type WithTicket<T> = T & { readonly ticket?: string };
+/** The fields with which a request takes units of a sale. */
+export const admissionFields = {
+  ...ticketField,
+  skipQueue: optional(
+    describe("If true, an `admin` key takes units of a sale without a ticket, ahead of its queue.", flag),
+  ),
+};
+
+export type WithTicket<T> = T & { readonly ticket?: string; readonly skipQueue?: boolean };
 
 export const invalidTicketError: ErrorKind = {
   reason: "invalid-ticket",
@@ -93,7 +102,8 @@ export function withAdmission<T extends object>(
   { idempotencyKeys: keys }: Pick<RouteContext, "idempotencyKeys">,
   request: WithTicket<T>,
 ): (T & { readonly admission?: Admission }) | Problem {
-  if (request.ticket === undefined) return request;
+  if (request.ticket === undefined)
+    return request.skipQueue ? { ...request, admission: queueSkipped } : request;
   const read = readTicket(keys, request.ticket);
   if (read === undefined) return forgedTicketProblem;
   const { sale, arrival, customer } = read;

@@ -23,7 +23,7 @@ import {
   readValue,
 } from "../../../http/schemas/reader.ts";
 import { rawJsonSchema } from "../../../http/schemas/replies.ts";
-import { ticketField, type WithTicket } from "../../../services/waiting-room/ticket.ts";
+import { admissionFields, type WithTicket } from "../../../services/waiting-room/ticket.ts";
 import { itemIdentifierFields } from "../../items/link-fields.ts";
 import { adjustmentsField, metadataField } from "../fields/detail-fields.ts";
 import { contradictoryPaymentSchemas, paidAtOnceFields, readPaidAtOnce } from "../fields/movement-fields.ts";
@@ -53,7 +53,7 @@ const orderTextFields = {
 };
 
 export const purchaseFields = {
-  ...ticketField,
+  ...admissionFields,
   from: optional(
     describe(
       "The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations.",
@@ -169,6 +169,7 @@ export function readOrder(body: ValuesOf<typeof newOrderFields>): WithTicket<Ord
   if (body.metadata !== undefined) order.metadata = body.metadata;
   if (body.adjustments?.length) order.adjustments = body.adjustments;
   if (body.ticket !== undefined) order.ticket = body.ticket;
+  if (body.skipQueue) order.skipQueue = true;
   const { from, split } = body;
   if (from !== undefined || split === false)
     order.sourcing = { isWhole: split === false, ...(from && { from }) };
