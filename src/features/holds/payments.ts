@@ -254,7 +254,7 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
   if (hasFinalOutcome(hold) ? isFirst || isCorrectedId : changed === undefined)
     return settleHold(transaction, hold, request, payment);
   // A confirmation without `ifExpired` may have named nothing, a basket or a checkout session, whose only payment this is.
-  if (hold.end?.order !== undefined && !hold.marks?.isSettled)
+  if (hold.end?.order !== undefined && !hold.marks?.isSettled && holdRules.of(market).keepsConfirmedPayment)
     return { reason: "payment-in-doubt", order: hold.end.order } as const;
   // Invalid amounts indicate a bug in the shop's program. Record no outcome for the payment, so that the shop can send
   // it again with correct amounts.

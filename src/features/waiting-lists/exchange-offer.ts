@@ -10,6 +10,7 @@ import { refusal } from "../../market/state/reply.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { paymentDigest, paymentRefusalCause } from "../holds/payment-outcomes.ts";
 import { holdEnded, inactiveHoldRefusals, refundRefusal } from "../holds/replies.ts";
+import { holdRules } from "../holds/requests.ts";
 import { findActiveHold, sellHeldUnits } from "../holds/rules.ts";
 import type { HoldRow } from "../holds/tables.ts";
 import { type ExchangeRequest, type OfferedUnits, planExchange } from "../orders/exchanges.ts";
@@ -57,7 +58,11 @@ export const exchangeForOffer: Policy<
     if (cause !== undefined) return { reason: "refund-due", cause };
     // Record the exchange as the payment for the offered units. If a real payment for them arrives later, it is then
     // treated as a duplicate and must be refunded.
-    const paid = { ...offer, marks: { ...offer.marks, payment: paymentDigest(offer, reference) } };
+    const certain = holdRules.of(transaction.market).keepsConfirmedPayment && ({ isSettled: true } as const);
+    const paid = {
+      ...offer,
+      marks: { ...offer.marks, payment: paymentDigest(offer, reference), ...certain },
+    };
     return decide({
       ...request,
       offered: { lines: offer.lines, sell: (place) => sellHeldUnits(transaction, paid, place) },
