@@ -10,28 +10,21 @@
  * This file does not import src/app/features.ts, because the checkers must share no code with the product, and mutants
  * must be loaded before the product's code.
  */
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { basename } from "node:path";
 import { present } from "../src/lib/assert.ts";
 import { moduleUrl } from "../src/lib/module-url.ts";
 
 const featuresRoot = new URL("features/", import.meta.url);
 
-/** The folders below `parent`, at any depth. Each path ends in a slash. */
-function listFoldersRecursively(parent: string): readonly string[] {
-  return readdirSync(new URL(parent, featuresRoot), { withFileTypes: true })
-    .filter((entry) => entry.isDirectory())
-    .flatMap(({ name }) => [`${parent}${name}/`, ...listFoldersRecursively(`${parent}${name}/`)]);
-}
-
 /**
  * Maps each feature's name in src/app/features.ts to its folder in lab/features. If one folder of src/features defines
  * several features, the additional ones have subfolders here, such as orders/returns.
  */
 export const featureFolders: ReadonlyMap<string, string> = new Map(
-  listFoldersRecursively("").map((folder) => [
-    folder === "waiting-room/" ? "sales" : basename(folder),
-    folder,
+  globSync("*/**/", { cwd: featuresRoot }).map((path) => [
+    path === "waiting-room" ? "sales" : basename(path),
+    `${path}/`,
   ]),
 );
 

@@ -6,7 +6,8 @@
 import { randomUUID } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { shopOrigin } from "../../lab/harness/browser-requests.ts";
-import { isSameSecret, verifyBuyerToken } from "../../lab/harness/buyer-token.ts";
+import { verifyBuyerToken } from "../../lab/harness/buyer-token.ts";
+import { isSameSignature } from "../../src/lib/hmac.ts";
 import type { StartedMessage } from "../servers.ts";
 import { options } from "./options.ts";
 
@@ -203,7 +204,7 @@ async function handleHold(
   const credentials = authorization.slice("Bearer ".length);
   const body = await readJsonBody(request);
   const [, confirmed] = /^\/holds\/(\w+)\/confirm$/.exec(request.url ?? "") ?? [];
-  if (confirmed !== undefined && isSameSecret(credentials, secret)) {
+  if (confirmed !== undefined && isSameSignature(credentials, secret)) {
     const outcome = await holds.confirm(confirmed, readIdempotencyKey(request));
     return sendOutcome(response, outcome, '{"error":{"reason":"hold-not-active"}}');
   }

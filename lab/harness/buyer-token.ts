@@ -2,7 +2,8 @@
  * Signs and verifies buyers' tokens (docs/build/access.md#exact-rules). Load generators sign them, and the benchmark's comparison servers
  * verify them. This uses `node:crypto` directly, which is several times as fast as a library based on Web Crypto.
  */
-import { createHmac, timingSafeEqual } from "node:crypto";
+import { createHmac } from "node:crypto";
+import { isSameSignature } from "../../src/lib/hmac.ts";
 
 const encodeJwtPart = (part: object): string => Buffer.from(JSON.stringify(part)).toString("base64url");
 
@@ -11,12 +12,6 @@ const decodeJwtPart = (part: string): Readonly<Record<string, unknown>> =>
 
 const hmacSignature = (signed: string, secret: string): string =>
   createHmac("sha256", secret).update(signed).digest("base64url");
-
-/** Compares two secrets in constant time. */
-export function isSameSecret(given: string, expected: string): boolean {
-  const [a, b] = [Buffer.from(given), Buffer.from(expected)];
-  return a.length === b.length && timingSafeEqual(a, b);
-}
 
 /** Signs a buyer's token. `secret` is an API key's secret, of the form `bzk_<id>_…`. */
 export function createBuyerToken(secret: string, customer: string, expiresAtMs: number): string {
@@ -31,7 +26,7 @@ export function createBuyerToken(secret: string, customer: string, expiresAtMs: 
  */
 export function verifyBuyerToken(token: string, secret: string, nowMs: number): string | undefined {
   const [header = "", claims = "", given = ""] = token.split(".");
-  if (!isSameSecret(given, hmacSignature(`${header}.${claims}`, secret))) return undefined;
+  if (!isSameSignature(given, hmacSignature(`${header}.${claims}`, secret))) return undefined;
   const { sub, exp } = decodeJwtPart(claims);
   const isValid = decodeJwtPart(header).alg === "HS256" && typeof exp === "number" && exp * 1_000 > nowMs;
   return isValid && typeof sub === "string" ? sub : undefined;

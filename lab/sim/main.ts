@@ -10,15 +10,11 @@ import { commandToType } from "../../src/lib/command-to-type.ts";
 import { replayTask, runTasks, type SeedRange } from "./runner.ts";
 import { Coverage } from "./world/coverage.ts";
 import type { Task, TaskResult } from "./world/task.ts";
+import type { SimulatedRunOptions } from "./world/world.ts";
 
-export interface SimulateOptions extends SeedRange {
+export interface SimulateOptions extends SeedRange, Pick<SimulatedRunOptions, "hasEngine"> {
   /** Runs for this many wall-clock minutes, instead of a fixed number of seeds. */
   readonly minutes: number | undefined;
-  /**
-   * Whether the replicas keep their log in a simulated external store, such as etcd, instead of using the built-in
-   * Raft.
-   */
-  readonly hasEngine?: boolean;
 }
 
 export interface SeedFailure {
@@ -67,16 +63,6 @@ function* generateTasks(options: SimulateOptions, endsAt: number): Generator<Tas
   }
 }
 
-function saveHistory(
-  directory: string,
-  seed: number,
-  answer: Extract<TaskResult, { kind: "broken" }>,
-): string {
-  const path = join(directory, `seed-${seed}.jsonl`);
-  writeFileSync(path, answer.history.map((operation) => `${JSON.stringify(operation)}\n`).join(""));
-  return path;
-}
-
 /** Run all histories. `onFailure` is called for each failure as it occurs. */
 export async function simulate(options: SimulateOptions, onFailure: (failure: SeedFailure) => void) {
   const began = performance.now();
@@ -111,7 +97,9 @@ export async function simulate(options: SimulateOptions, onFailure: (failure: Se
     outcomes.set(seed, outcome);
     if (answer.kind === "broken") {
       directory ??= mkdtempSync(join(tmpdir(), "bazaar-sim-"));
-      fail(seed, answer.message, saveHistory(directory, seed, answer));
+      const path = join(directory, `seed-${seed}.jsonl`);
+      writeFileSync(path, answer.history.map((operation) => `${JSON.stringify(operation)}\n`).join(""));
+      fail(seed, answer.message, path);
       return false;
     }
     const { verdict } = answer;

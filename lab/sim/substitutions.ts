@@ -18,7 +18,7 @@ export const replacedPackages: Readonly<Record<string, string>> = {
   "node:http": replacementUrl("http.ts"),
   "node:crypto": replacementUrl("crypto.ts"),
   "node:timers/promises": replacementUrl("timers-promises.ts"),
-  "node:fs/promises": replacementUrl("fs-promises.ts"),
+  "node:fs/promises": replacementUrl("text-files.ts"),
   "node:util": replacementUrl("util.ts"),
 };
 

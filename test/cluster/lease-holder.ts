@@ -36,7 +36,7 @@ export class SimLeaseHolder {
   #lastRequestId = 0;
 
   constructor(name: string, cluster: LogCluster, rate: number) {
-    this.machine = new Machine(cluster.schedule, { name, rate });
+    this.machine = new Machine(cluster.schedule, name, rate);
     this.#cluster = cluster;
   }
 

@@ -46,7 +46,7 @@ export class SimReplica implements SimulatedReplica {
   constructor(id: ReplicaId, cluster: LogCluster, rate: number, syncMs: number) {
     const { schedule, coverage, broken } = cluster;
     this.id = id;
-    this.machine = new Machine(schedule, { name: `replica ${id}`, rate });
+    this.machine = new Machine(schedule, `replica ${id}`, rate);
     this.#cluster = cluster;
     this.shouldRun = cluster.bootstrapIds.includes(id);
     const members = this.shouldRun ? bootstrapMembership(cluster.bootstrapIds) : undefined;

@@ -3,11 +3,11 @@
  * check it.
  */
 import { dayMs } from "../../../src/lib/iso-time.ts";
+import { createBuyerToken } from "../../harness/buyer-token.ts";
 import type { Sender } from "../../sim/market/clients.ts";
 import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
 import { epochMs } from "../../sim/modules/clock.ts";
 import type { Outcome, Request } from "../../sim/modules/http.ts";
-import { signToken } from "../../sim/modules/verify-token.ts";
 import type { CallerIdentity, RecordedCall } from "./model-calls.ts";
 import { draftItem } from "./model-hidden.ts";
 import type { AccessSituation } from "./situations.ts";
@@ -121,8 +121,7 @@ export function createCallers({ clients, cluster, reached }: SimulationContext<A
      */
     buyerToken({ by, secret }: ApiKey, buyer: string, port: number, lifetimeMs = 3_600_000): Credentials {
       const expiresMs = Math.ceil((wallMsAt(port) + lifetimeMs) / tokenReuseMs) * tokenReuseMs;
-      const token = signToken(by.keyId ?? 0, secret, { sub: buyer, exp: expiresMs / 1_000 });
-      return { by: { ...by, buyer }, secret: token, expiresMs };
+      return { by: { ...by, buyer }, secret: createBuyerToken(secret, buyer, expiresMs), expiresMs };
     },
 
     /**

@@ -2,6 +2,8 @@
  * The mail-order shop's bookkeeper says how orders were paid, moves money, and records outcomes. It works between the rounds, when
  * nobody else changes an order, and checks each purchase against what it has said so far.
  */
+
+import type { components } from "../../../src/client/api.generated.ts";
 import { present } from "../../../src/lib/assert.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";
@@ -16,23 +18,8 @@ interface Statement {
   readonly amountMinor?: number;
 }
 
-interface Purchase {
-  readonly orders: readonly number[];
-  readonly version: number;
-  readonly payments: readonly (Statement & { readonly order: number })[];
-  readonly sharedWith: readonly number[];
-  readonly providerBalanceMinor?: number;
-  readonly movedMinor?: number;
-  readonly balance: { readonly owedBy: string; readonly amountMinor?: number };
-  readonly payout?: { readonly outcome: string; readonly current: boolean; readonly transferKey?: string };
-}
-
-export interface CashBookRow {
-  readonly order: number;
-  readonly method?: string;
-  readonly amountMinor?: number;
-}
-
+type Api = components["schemas"];
+type Purchase = Api["Purchase"] & Required<Pick<Api["Purchase"], "balance" | "payments" | "sharedWith">>;
 type Send = (request: Request, key?: string) => Promise<Reply>;
 
 const statements: readonly Statement[] = [
@@ -171,7 +158,7 @@ export function createBookkeeper(clients: Clients, send: Send) {
     },
 
     /** Checks that the cash book has each movement once. */
-    checkCashBook(rows: readonly CashBookRow[]): void {
+    checkCashBook(rows: readonly Api["CashBookRow"][]): void {
       assertMatchesModel(
         "the cash book's transfers",
         rows

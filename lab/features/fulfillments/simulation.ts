@@ -7,11 +7,16 @@
  * erasure, and the report's single days.
  */
 import { assert } from "../../../src/lib/assert.ts";
-import { seededRandom } from "../../../src/lib/random.ts";
 import { type ItemDefinition, toStockFields } from "../../../src/market/definition/definition.ts";
 import type { Sender } from "../../sim/market/clients.ts";
 import { isBlockedByImport, replyPosition } from "../../sim/market/retried-write.ts";
-import type { Participant, Simulation, SimulationContext } from "../../sim/market/simulated-feature.ts";
+import {
+  type Participant,
+  type Simulation,
+  type SimulationContext,
+  shareOfSeeds,
+  toUses,
+} from "../../sim/market/simulated-feature.ts";
 import {
   isTransient,
   okBody,
@@ -28,7 +33,7 @@ import { hasLinkedItems } from "../items/locations/simulation.ts";
 import { hasSaleDates } from "../items/simulation.ts";
 import { sellsScarceGoods } from "../waiting-room/simulation.ts";
 import { operatorToken, withOperatorToken } from "../waiting-room/storefront.ts";
-import { type CashBookRow, createBookkeeper } from "./bookkeeper.ts";
+import { createBookkeeper } from "./bookkeeper.ts";
 import { drawParcelTable, drawRound } from "./draw-actions.ts";
 import { type Action, type ReplyData, shopItemNames, shopItems } from "./model-actions.ts";
 import { checkFeed, type FeedChange } from "./model-feed.ts";
@@ -61,25 +66,26 @@ const situations: Readonly<Record<string, string>> = {
   "refund-too-large": "a refund would have exceeded the payment",
 };
 
-const offerExchangedSituation = "units were exchanged for an offer";
-const freedSituation = "a correction freed money";
-const reallocatedSituation = "a refund was allocated anew";
-const paidElsewhereSituation = "a refund was paid elsewhere";
-const bookkeepingSituation = "a payment or an outcome was recorded";
-const movedSituation = "money was moved outside the provider";
-const importRepeatedSituation = "a parcel was imported again";
+const furtherSituations = {
+  offerExchanged: "units were exchanged for an offer",
+  freed: "a correction freed money",
+  reallocated: "a refund was allocated anew",
+  paidElsewhere: "a refund was paid elsewhere",
+  bookkeeping: "a payment or an outcome was recorded",
+  moved: "money was moved outside the provider",
+  importRepeated: "a parcel was imported again",
+} as const;
 
 /**
- * The probability that a simulated run includes a mail-order shop. Runs with linked items, scarce goods, API keys or
+ * The seeds whose runs may include a mail-order shop. Runs with linked items, scarce goods, API keys or
  * sale dates never do. With sale dates, the simulated clocks may be off by more than the period that the shop's sales
  * report covers.
  */
-const mailOrderRunShare = 0.35;
-const mailOrderSeedSalt = 0x73_686987;
+const drawsMailOrderShop = shareOfSeeds(0.35, 0x73_686987);
 
 export const hasMailOrderShop = (seed: number): boolean =>
   ![hasLinkedItems, seedUsesApiKeys, hasSaleDates, sellsScarceGoods].some((has) => has(seed)) &&
-  seededRandom(seed ^ mailOrderSeedSalt)() < mailOrderRunShare;
+  drawsMailOrderShop(seed);
 
 const items = shopItemNames.map((name): ItemDefinition => {
   const { priceMinor, stock = {}, uses, isHandedOver, maxPerCustomer } = shopItems[name];
@@ -88,25 +94,11 @@ const items = shopItemNames.map((name): ItemDefinition => {
   const item = { name, priceMinor, ...toStockFields(stocks) };
   if (uses === undefined)
     return isHandedOver ? item : { ...item, terms: { requiresShipping: true, ...limit } };
-  return {
-    ...item,
-    hasNoStock: true,
-    uses: [{ item: { kind: "name", name: uses.name }, units: uses.units }],
-  };
+  return { ...item, hasNoStock: true, uses: toUses({ [uses.name]: uses.units }) };
 });
 
 export const simulation: Simulation = {
-  situations: [
-    ...Object.values(situations),
-    offerExchangedSituation,
-    freedSituation,
-    reallocatedSituation,
-    ...Object.values(deliverySituations),
-    paidElsewhereSituation,
-    importRepeatedSituation,
-    bookkeepingSituation,
-    movedSituation,
-  ],
+  situations: [situations, furtherSituations, deliverySituations].flatMap((table) => Object.values(table)),
   items: (seed) => (hasMailOrderShop(seed) ? items : []),
   locations: (seed) => (hasMailOrderShop(seed) ? [{ name: "annex", sells: true }] : []),
   frontendSettings: (seed) => (hasMailOrderShop(seed) ? { localToken: operatorToken } : {}),
@@ -142,10 +134,10 @@ function joinWithMailOrderShop(scene: SimulationContext<string>): Participant {
         const situation = situations[typeof answer === "string" ? answer : action.kind];
         if (situation !== undefined) reached(situation);
         if (typeof answer === "string") continue;
-        if ("offer" in action) reached(offerExchangedSituation);
-        if (action.kind === "correct" && answer.refunds?.at(-1)?.freedBy) reached(freedSituation);
-        if (action.kind === "correct" && action.correction.reallocate) reached(reallocatedSituation);
-        if ("mark" in action && action.mark.paidElsewhere) reached(paidElsewhereSituation);
+        if ("offer" in action) reached(furtherSituations.offerExchanged);
+        if (action.kind === "correct" && answer.refunds?.at(-1)?.freedBy) reached(furtherSituations.freed);
+        if (action.kind === "correct" && action.correction.reallocate) reached(furtherSituations.reallocated);
+        if ("mark" in action && action.mark.paidElsewhere) reached(furtherSituations.paidElsewhere);
       }
       if (schedule.chance(importChance)) await importParcels();
       if (schedule.chance(deliveryChance)) await receivingClerk.work(shop.shelf);
@@ -162,8 +154,8 @@ function joinWithMailOrderShop(scene: SimulationContext<string>): Participant {
     await bookkeeper.workOn(number);
     for (const [order, revision] of await bookkeeper.readRevisions(number))
       shop.revisions.set(order, revision);
-    reached(bookkeepingSituation);
-    if (bookkeeper.hasMovedMoney) reached(movedSituation);
+    reached(furtherSituations.bookkeeping);
+    if (bookkeeper.hasMovedMoney) reached(furtherSituations.moved);
   }
 
   async function sendAction(
@@ -210,7 +202,7 @@ function joinWithMailOrderShop(scene: SimulationContext<string>): Participant {
     const { status, body } = await sendUntilAnswered(parcelImportRequest(rows));
     assert(status === 200, () => `${JSON.stringify(rows)} was answered ${status} ${body}`);
     shop.applyImportSummary(rows, JSON.parse(body).data);
-    if (rows.length > 1) reached(importRepeatedSituation);
+    if (rows.length > 1) reached(furtherSituations.importRepeated);
   }
 
   async function checkStockLevels(): Promise<void> {
@@ -279,7 +271,7 @@ function joinWithMailOrderShop(scene: SimulationContext<string>): Participant {
       shop.checkReport((await readData<{ total: ReportTotal }>(report)).total);
       checkFeed(shop.orders, await readFeed<FeedChange>(getJson));
       if (bookkeeper.hasMovedMoney)
-        bookkeeper.checkCashBook(await readPages<CashBookRow>("/reports/cash-book?limit=1000", "after"));
+        bookkeeper.checkCashBook(await readPages("/reports/cash-book?limit=1000", "after"));
     },
   };
 }

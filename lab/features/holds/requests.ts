@@ -3,9 +3,7 @@
  * and how to parse the reply.
  */
 
-import { parseHold, parseOrder } from "../../../src/client/parse.ts";
-import type { Hold, Order } from "../../../src/client/types.ts";
-import { assert } from "../../../src/lib/assert.ts";
+import { parseHold } from "../../../src/client/parse.ts";
 import type { HoldState, Operation, OrderedLine } from "../../check/history.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import type { OrderRequest } from "../../sim/market/order-requests.ts";
@@ -14,7 +12,8 @@ import {
   jsonRequest,
   linesToHistoryFields,
   orderRequestBody,
-  verifiedLines,
+  placedOrderFields,
+  pricedLines,
   type Write,
 } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
@@ -29,20 +28,6 @@ export interface PlacedHold {
 export const withoutPrices = (lines: readonly OrderedLine[] = []): OrderedLine[] =>
   lines.map(({ item, quantity }) => ({ item, quantity }));
 
-/**
- * Returns the items, quantities and prices in a reply, for the history. Asserts that the items and quantities are those
- * that were requested.
- */
-function historyFieldsFromReply(
-  answer: Order | Hold,
-  asked: readonly OrderedLine[],
-): ReturnType<typeof linesToHistoryFields> {
-  const shown = verifiedLines(answer);
-  const isSame = JSON.stringify(withoutPrices(shown)) === JSON.stringify(withoutPrices(asked));
-  assert(isSame, () => `a hold of ${JSON.stringify(asked)} is shown with ${JSON.stringify(shown)}`);
-  return linesToHistoryFields(asked.map((line, i) => ({ ...line, ...shown[i] })));
-}
-
 export function placeHoldWrite(order: OrderRequest, expiresIn: number): Write {
   const request = (seconds: number): Request =>
     jsonRequest("POST", "/holds", { ...orderRequestBody(order), expiresIn: seconds });
@@ -53,7 +38,7 @@ export function placeHoldWrite(order: OrderRequest, expiresIn: number): Write {
     others: [request(expiresIn + 1), jsonRequest("POST", "/orders", orderRequestBody(order))],
     told: (data) => {
       const made = parseHold(data);
-      return { hold: made.id, ...historyFieldsFromReply(made, lines) };
+      return { hold: made.id, ...pricedLines(made, lines) };
     },
   };
 }
@@ -72,7 +57,7 @@ export function extendHoldWrite(held: PlacedHold, expiresIn: number): Write {
     asked: { op: "extend-hold", ...historyFieldsFromHold(held), expiresIn },
     request: jsonRequest("PATCH", url, { expiresIn }),
     others: [jsonRequest("PATCH", url, { expiresIn: expiresIn + 1 }), jsonRequest("DELETE", url, {})],
-    told: (data) => historyFieldsFromReply(parseHold(data), withoutPrices(held.lines)),
+    told: (data) => pricedLines(parseHold(data), withoutPrices(held.lines)),
   };
 }
 
@@ -82,7 +67,7 @@ export function releaseHoldWrite(held: PlacedHold): Write {
     asked: { op: "release-hold", ...historyFieldsFromHold(held) },
     request: jsonRequest("DELETE", url, {}),
     others: [jsonRequest("POST", `${url}/confirm`, {})],
-    told: (data) => historyFieldsFromReply(parseHold(data), withoutPrices(held.lines)),
+    told: (data) => pricedLines(parseHold(data), withoutPrices(held.lines)),
   };
 }
 
@@ -93,15 +78,7 @@ export function confirmHoldWrite(held: PlacedHold, reference: string | undefined
     asked: { op: "confirm-hold", ...historyFieldsFromHold(held) },
     request: jsonRequest("POST", url, reference === undefined ? {} : { reference }),
     others: [jsonRequest("POST", url, { reference: "another" })],
-    told: (data) => {
-      const order = parseOrder(data);
-      const expected = reference ?? held.reference;
-      assert(
-        order.reference === expected,
-        () => `order ${order.number} has the reference ${order.reference}`,
-      );
-      return { number: order.number, ...historyFieldsFromReply(order, withoutPrices(held.lines)) };
-    },
+    told: (data) => placedOrderFields(data, withoutPrices(held.lines), reference ?? held.reference),
   };
 }
 
@@ -120,7 +97,7 @@ export async function queryHold(
   ];
   const read = await recordRead(clients, port, `/holds/${held.hold}`, asked, (data) => {
     const found = parseHold(data);
-    return { state: found.status as HoldState, ...historyFieldsFromReply(found, withoutPrices(held.lines)) };
+    return { state: found.status as HoldState, ...pricedLines(found, withoutPrices(held.lines)) };
   });
   return read?.state;
 }

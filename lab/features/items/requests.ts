@@ -8,10 +8,7 @@ import type { Item } from "../../../src/client/types.ts";
 import type { ItemDefinition } from "../../../src/market/definition/definition.ts";
 import { jsonRequest, mutableItemFields, type Write } from "../../sim/market/writes.ts";
 
-interface ItemChange {
-  readonly priceMinor?: number;
-  readonly delta?: number;
-}
+type ItemChange = Pick<Write["asked"], "priceMinor" | "delta">;
 
 export function changeItemWrite(resource: string, item: string, what: ItemChange, sku?: string): Write {
   const url = `/${resource}/${item}`;

@@ -3,11 +3,10 @@
  * also have sale dates.
  */
 
-import { seededRandom } from "../../../src/lib/random.ts";
 import type { SimCluster } from "../../sim/market/cluster.ts";
 import { type KnownItem, pickItem } from "../../sim/market/order-requests.ts";
 import { writeWithNewKey } from "../../sim/market/retried-write.ts";
-import type { Simulation, SimulationContext } from "../../sim/market/simulated-feature.ts";
+import { type Simulation, type SimulationContext, shareOfSeeds } from "../../sim/market/simulated-feature.ts";
 import { findSkuViolation } from "../orders/invariants.ts";
 import { findPriceViolation, findSupplyViolation } from "./invariants.ts";
 import { addItemWrite, changeItemWrite } from "./requests.ts";
@@ -24,12 +23,8 @@ type Situation = (typeof situations)[number];
 
 /** The maximum number of items that clients add during one simulated run. */
 const addedItemsMax = 3;
-/** The share of simulated runs that have items with sale dates. */
-const shareOfRunsWithSaleDates = 0.2;
-const saleDatesSeedSalt = 0x64_617465;
 
-export const hasSaleDates = (seed: number): boolean =>
-  seededRandom(seed ^ saleDatesSeedSalt)() < shareOfRunsWithSaleDates;
+export const hasSaleDates = shareOfSeeds(0.2, 0x64_617465);
 
 export const simulation: Simulation<Situation> = {
   situations,

@@ -3,7 +3,6 @@
  * waiting list when they are refused.
  */
 
-import { jsonRequest } from "../../sim/market/writes.ts";
 import type { FinishHold } from "./checkout.ts";
 import { unitsNeededPerItem } from "./model-goods.ts";
 import type { HoldOrOrder, Line } from "./model-recording.ts";
@@ -37,7 +36,7 @@ export function createRegularCustomers(store: Storefront, finishHold: FinishHold
     const body = { restock: false };
     const { error } = await (number === undefined
       ? store.change("DELETE", `/holds/${id}`, body)
-      : store.sendUntilAnswered("cancel", { number }, jsonRequest("POST", `/orders/${number}/cancel`, body)));
+      : store.post("cancel", { number }, `/orders/${number}/cancel`, body));
     if (error !== undefined) return;
     await store.waitRandomTime(1_000);
     for (const [name, delta] of unitsNeededPerItem(lines))
@@ -51,11 +50,7 @@ export function createRegularCustomers(store: Storefront, finishHold: FinishHold
   async function joinWaitingList(customer: string, line: Line): Promise<HoldOrOrder | undefined> {
     const asked = { ...line, customer };
     const body = { ...asked, expiresIn: schedule.pick(holdDurations) };
-    const { data: entry } = await store.sendUntilAnswered(
-      "join",
-      asked,
-      jsonRequest("POST", "/waiting-list", body),
-    );
+    const { data: entry } = await store.post("join", asked, "/waiting-list", body);
     if (entry === undefined) return undefined;
     const url = `/waiting-list/${entry.id}`;
     for (let i = 0; i < waitingListPollCount; i++) {

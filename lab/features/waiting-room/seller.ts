@@ -26,11 +26,7 @@ export function createSeller(services: SaleServices) {
    */
   async function sellInPresale(sale: string): Promise<void> {
     const customer = store.newName("member");
-    const { data } = await store.sendUntilAnswered(
-      "issue",
-      { sale, customer },
-      jsonRequest("POST", `/sales/${sale}/admissions`, { customer }),
-    );
+    const { data } = await store.post("issue", { sale, customer }, `/sales/${sale}/admissions`, { customer });
     const claim = { customer, ticket: data?.ticket, lines: [{ name: "Pin", quantity: 1 }] };
     await Promise.all([store.orderOrHold(claim, 1), store.orderOrHold(claim, 1)]);
   }

@@ -12,9 +12,14 @@
  * offers in a command, and the limit of 30 days.
  */
 import type { barrierRules } from "../../../src/features/waiting-room/barriers.ts";
-import { seededRandom } from "../../../src/lib/random.ts";
 import type { ItemDefinition } from "../../../src/market/definition/definition.ts";
-import type { Participant, Simulation, SimulationContext } from "../../sim/market/simulated-feature.ts";
+import {
+  type Participant,
+  type Simulation,
+  type SimulationContext,
+  shareOfSeeds,
+  toUses,
+} from "../../sim/market/simulated-feature.ts";
 import { watchEntries } from "../../sim/modules/apply.ts";
 import { seedUsesApiKeys } from "../access/simulation.ts";
 import { holdsEveryMs } from "../holds/simulation.ts";
@@ -44,21 +49,20 @@ const situations = [
 type Situation = (typeof situations)[number];
 
 /**
- * The probability that a simulated run sells scarce goods through the waiting room. The following runs never do:
+ * The seeds whose runs may sell scarce goods through the waiting room. The following runs never do:
  * - runs with linked items or API keys;
  * - runs in which other clients place holds, because those clients expect the market to remember ended holds;
  * - runs with sale dates, because their clocks may be off by more than a year, and a queue can count arrival times only
  *   up to a year.
  */
-const scarceGoodsRunShare = 0.55;
-const scarceGoodsSeedSalt = 0x70_616964;
+const drawsScarceGoods = shareOfSeeds(0.55, 0x70_616964);
 
 export const sellsScarceGoods = (seed: number): boolean =>
   holdsEveryMs(seed) === undefined &&
   !hasLinkedItems(seed) &&
   !seedUsesApiKeys(seed) &&
   !hasSaleDates(seed) &&
-  seededRandom(seed ^ scarceGoodsSeedSalt)() < scarceGoodsRunShare;
+  drawsScarceGoods(seed);
 
 /**
  * Whether this run lowers the waiting room's thresholds, so that a dozen buyers are treated like a large crowd. They
@@ -77,10 +81,7 @@ const crowdedQueueSettings: typeof barrierRules.first = {
 const items = Object.entries(scarceItems).map(
   ([name, { quantity, uses, product, maxPerCustomer }]): ItemDefinition => {
     const limited = maxPerCustomer === undefined ? {} : { terms: { maxPerCustomer } };
-    const used = Object.entries(uses ?? {}).map(([pool, units]) => ({
-      item: { kind: "name", name: pool } as const,
-      units,
-    }));
+    const used = toUses(uses);
     return {
       ...{ name, priceMinor: 500, quantity: quantity ?? 0 },
       ...(product === undefined ? limited : { product: { name: product, ...limited } }),

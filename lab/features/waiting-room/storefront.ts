@@ -74,6 +74,13 @@ export function createStorefront(clients: Clients) {
     return record(kind, asked, start, reply);
   }
 
+  const post = <Kind extends keyof RequestKinds>(
+    kind: Kind,
+    asked: RequestKinds[Kind][0],
+    url: string,
+    body = {},
+  ) => sendUntilAnswered(kind, asked, jsonRequest("POST", url, body));
+
   /**
    * Runs `free`, a request that frees units, and reads the item "Slice" at every front-end before and after it, to
    * detect stale caches. The freed units may be offered to a waiting list in a hold that also takes cake. "Slice" uses
@@ -113,6 +120,7 @@ export function createStorefront(clients: Clients) {
   }
 
   return {
+    post,
     read,
     withCacheProbes,
     sendUntilAnswered,
@@ -169,9 +177,7 @@ export function createStorefront(clients: Clients) {
 
     async cancelLater({ number }: HoldOrOrder): Promise<void> {
       await waitRandomTime(2_500);
-      await withCacheProbes(() =>
-        sendUntilAnswered("cancel", { number }, jsonRequest("POST", `/orders/${number}/cancel`, {})),
-      );
+      await withCacheProbes(() => post("cancel", { number }, `/orders/${number}/cancel`));
     },
 
     readFeed(): Promise<readonly FeedChange[]> {

@@ -1,4 +1,6 @@
 /** The operator of one webhook, who adds and moves it, and retries or skips its failing changes. */
+
+import type { components } from "../../../src/client/api.generated.ts";
 import { assert, present } from "../../../src/lib/assert.ts";
 import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";
@@ -8,11 +10,7 @@ import type { Receiver } from "./receiver.ts";
 import { readChanges, requestJson, sendUntilAnswered } from "./requests.ts";
 import type { WebhookSituation } from "./situations.ts";
 
-interface ListedWebhook {
-  readonly id: number;
-  readonly delivered: number;
-  readonly failing?: readonly { readonly change: string }[];
-}
+type ListedWebhook = components["schemas"]["Webhook"];
 
 const pauseMsMax = 2_000;
 const pollMs = 500;

@@ -67,16 +67,8 @@ export function createBazaar(processes: Processes, narrate: Narrate): SystemImpl
           replica: addressOf(name).id,
           bootstrapIds: replicaAddresses.map(({ id }) => id),
         };
-        machine.startProcess();
-        disk.start();
-        schedule.runOn(machine, 0, "input", () => {
-          formatReplica(disk.directory, identity, logSizes.segmentBytes).then(
-            () => machine.endProcess(),
-            (error) => schedule.fail(error),
-          );
-        });
+        disk.runProcess(() => formatReplica(disk.directory, identity, logSizes.segmentBytes));
         while (machine.isRunning) await schedule.run(schedule.now + 10);
-        disk.die();
       }
     },
 

@@ -36,7 +36,6 @@ import {
   replicaNames,
   roleOf,
 } from "./shop.ts";
-import type { FrameDescription, SentHttp } from "./traffic.ts";
 
 export const publishedDesigns = {
   asterix: { title: "Asterix", names: leaderProcessNames },
@@ -86,6 +85,7 @@ export function createPublishedProtocol(protocol: PublishedDesign, narrate: Narr
     title: publishedDesigns[protocol].title,
     engine: "course",
     doubled: labeller.requestsAppliedTwice,
+    describeHttp: labeller.describe,
     catalogs,
 
     async start(name: ProcessName, host: ProcessHost): Promise<RunningProcess> {
@@ -98,8 +98,7 @@ export function createPublishedProtocol(protocol: PublishedDesign, narrate: Narr
       const shop = { log: "course", protocol, cluster, market: playgroundMarket, ...servers } as const;
       const common = { ...shop, name, id: listen.id, directory: dataDirectory(name) };
       const role = roleOf(name);
-      if (role === "catalog")
-        return await startCourseCatalog({ role, ...common }, host, (change) => labeller.noteTrade(change));
+      if (role === "catalog") return await startCourseCatalog({ role, ...common }, host, labeller.noteTrade);
       if (role === "order") return await startCourseOrder({ role, ...common }, host);
       const cache = playgroundMarket.items.length;
       const frontend = await startCourseFrontend({ role, ...common, listen, cache }, host);
@@ -115,10 +114,6 @@ export function createPublishedProtocol(protocol: PublishedDesign, narrate: Narr
     wipe(name: ProcessName): void {
       const file = orderFiles.get(name);
       if (file !== undefined) removeTextFile(file.path);
-    },
-
-    describeHttp(message: SentHttp): FrameDescription {
-      return labeller.describe(message);
     },
 
     leader(statuses: ProcessStatuses): ProcessName | undefined {

@@ -46,9 +46,7 @@ export class PlaygroundRun {
     this.#record = record;
     const design = (record.story && stories[record.story].design) ?? "asterix";
     this.#systems = {
-      bazaar: new SimulatedSystem(record.seed, leaderProcessNames, (processes, narrate) =>
-        createBazaar(processes, narrate),
-      ),
+      bazaar: new SimulatedSystem(record.seed, leaderProcessNames, createBazaar),
       published: new SimulatedSystem(record.seed, publishedDesigns[design].names, (_, narrate) =>
         createPublishedProtocol(design, narrate),
       ),

@@ -13,6 +13,4 @@ export class MessageLoss implements NetworkTap {
       payload.socket.destroy();
     };
   }
-
-  departed(): void {}
 }

@@ -24,7 +24,7 @@ interface DirectoryChange {
   undo(): void;
 }
 
-const systemError = (code: string, message: string): Error =>
+export const systemError = (code: string, message: string): Error =>
   Object.assign(new Error(`${code}: ${message}`), { code });
 
 export class CrashFiles implements WalFiles {
@@ -186,15 +186,10 @@ export class CrashFiles implements WalFiles {
 
   #setPathContent(path: string, content: SimulatedFileContent | undefined): DirectoryChange {
     const before = this.#contentsByPath.get(path);
-    if (content === undefined) this.#contentsByPath.delete(path);
-    else this.#contentsByPath.set(path, content);
-    return {
-      directory: dirname(path),
-      undo: () => {
-        if (before === undefined) this.#contentsByPath.delete(path);
-        else this.#contentsByPath.set(path, before);
-      },
-    };
+    const put = (next: SimulatedFileContent | undefined): void =>
+      void (next === undefined ? this.#contentsByPath.delete(path) : this.#contentsByPath.set(path, next));
+    put(content);
+    return { directory: dirname(path), undo: () => put(before) };
   }
 
   makeDirectory(_path: string): Promise<void> {
@@ -213,8 +208,7 @@ export class CrashFiles implements WalFiles {
     return this.#scheduleOperation(incarnation, "open", () => {
       const there = this.#contentsByPath.get(path);
       if (there !== undefined && how === "new") throw systemError("EEXIST", `${path} exists`);
-      if (there === undefined && how === "existing") throw systemError("ENOENT", `${path} does not exist`);
-      const content = there ?? new SimulatedFileContent();
+      const content = how === "existing" ? this.#content(path) : new SimulatedFileContent();
       if (there === undefined) this.#unsyncedDirectoryChanges.push(this.#setPathContent(path, content));
       return this.#createFileHandle(incarnation, content);
     });

@@ -79,6 +79,21 @@ export class SimDisk {
     this.files.off = false;
   }
 
+  /** Runs `work` as a process of its own, such as the one that formats the disk, and calls `ended` after it. */
+  runProcess(work: () => Promise<unknown>, ended?: () => void): void {
+    const { machine } = this.times;
+    const end = (): void => {
+      machine.endProcess();
+      this.die();
+      ended?.();
+    };
+    machine.startProcess();
+    this.start();
+    machine.schedule.runOn(machine, 0, "input", () =>
+      work().then(end, (error) => machine.schedule.fail(error)),
+    );
+  }
+
   /**
    * Makes the current process's next call of `operation` fail with EIO, without effect. After a failed sync, the
    * simulated kernel marks the pages as clean, so the data is not on disk until it is written again.
@@ -122,10 +137,6 @@ export class SimDisk {
   /** Cuts `bytes` bytes off the end of the write-ahead log. Returns false if the log has no records. */
   truncateLog(bytes: number): boolean {
     return truncateLog(this.files, bytes);
-  }
-
-  loseLog(): void {
-    this.files.wipe(this.logDirectory);
   }
 
   loseEverything(): void {

@@ -7,12 +7,6 @@
  */
 import type { Event, EventKind, EventOwner, Schedule } from "./schedule.ts";
 
-export interface MachineOptions {
-  readonly name: string;
-  /** Clock rate; 1 is exact. */
-  readonly rate?: number;
-}
-
 export class Machine implements EventOwner {
   readonly name: string;
   readonly schedule: Schedule;
@@ -44,7 +38,8 @@ export class Machine implements EventOwner {
   /** The number of events that were delayed by a current or past pause, and have not run yet. */
   #delayedEventCount = 0;
 
-  constructor(schedule: Schedule, { name, rate = 1 }: MachineOptions) {
+  /** `rate` is the speed of the clock; 1 is exact. */
+  constructor(schedule: Schedule, name: string, rate = 1) {
     this.name = name;
     this.schedule = schedule;
     this.#rate = rate;

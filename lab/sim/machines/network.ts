@@ -3,7 +3,10 @@
  * cut links, ended processes and power failures. It guarantees only what TCP does: data in flight may be lost when a
  * connection ends, a cut link gives no error, and the connections of a paused process stay open.
  */
+
+import type { EventEmitter } from "node:events";
 import { assert, present } from "../../../src/lib/assert.ts";
+import { systemError } from "./crash-files.ts";
 import type { Machine } from "./machine.ts";
 import type { Schedule } from "./schedule.ts";
 
@@ -91,7 +94,7 @@ export interface NetworkTap {
    * Called when a message starts to travel, with its arrival time. `message` is the function that `sent` returned. On a
    * cut link, this is called only after the link is healed.
    */
-  departed(message: () => void, arrivesMs: number): void;
+  departed?(message: () => void, arrivesMs: number): void;
 }
 
 /** A listener that is notified when a machine's process has ended. */
@@ -193,7 +196,7 @@ export class Network {
     }
     const at = Math.max(channel.lastArrivalMs, this.schedule.now + this.#delayMs(channel));
     channel.lastArrivalMs = at;
-    this.tap?.departed(arrive, at);
+    this.tap?.departed?.(arrive, at);
     this.slowestMs = Math.max(this.slowestMs, at - this.schedule.now);
     this.schedule.after(at - this.schedule.now, arrive);
   }
@@ -241,11 +244,13 @@ export class Network {
     for (const one of attached) one.ended();
   }
 
-  listen(port: number, machine: Machine, server: unknown): boolean {
+  /** As in Node, the server later emits an error if the port is taken. Otherwise `listening` is called. */
+  listen(port: number, machine: Machine, server: EventEmitter, listening?: () => void): void {
     assert(port > 0, "every simulated server has a port of its own");
-    if (this.listening.has(port)) return false;
-    this.listening.set(port, { machine, server });
-    return true;
+    const isTaken = this.listening.has(port);
+    if (!isTaken) this.listening.set(port, { machine, server });
+    const refuse = (): boolean => server.emit("error", systemError("EADDRINUSE", `listen ${port}`));
+    this.schedule.runOn(machine, 0, "input", isTaken ? refuse : () => listening?.());
   }
 
   unlisten(port: number, server: unknown): void {

@@ -23,7 +23,7 @@ export class OneMachine {
 
   constructor(seed = 1) {
     this.schedule = new Schedule(seed);
-    this.machine = new Machine(this.schedule, { name: "order-1" });
+    this.machine = new Machine(this.schedule, "order-1");
     this.machine.startProcess();
     this.disk = new SimDisk(this.machine, "/order-1");
     enterWorld(new Network(this.schedule));

@@ -33,7 +33,7 @@ describe("the simulator's scheduler", () => {
 
   test("the pending events of a simulated process are dropped when that process ends", async () => {
     const schedule = new Schedule(1);
-    const machine = new Machine(schedule, { name: "one" });
+    const machine = new Machine(schedule, "one");
     const ran: string[] = [];
     machine.startProcess();
     schedule.runOn(machine, 5, "timer", () => ran.push("of the first generation"));
@@ -49,7 +49,7 @@ describe("the simulator's scheduler", () => {
 
   test("a paused machine's events run when it resumes, unless they were cancelled meanwhile", async () => {
     const schedule = new Schedule(1);
-    const machine = new Machine(schedule, { name: "one" });
+    const machine = new Machine(schedule, "one");
     const ran: string[] = [];
     machine.startProcess();
     schedule.runOn(machine, 1, "input", () => ran.push(`first at ${schedule.now}`));
@@ -68,7 +68,7 @@ describe("the simulator's scheduler", () => {
     const orders = new Set<string>();
     for (let seed = 0; seed < 50; seed++) {
       const schedule = new Schedule(seed);
-      const machine = new Machine(schedule, { name: "one" });
+      const machine = new Machine(schedule, "one");
       const [first, second] = [{}, {}];
       const ran: string[] = [];
       machine.startProcess();
@@ -97,7 +97,7 @@ describe("the simulator's scheduler", () => {
   test("an error thrown by a machine's event goes to that machine's error handler, and later events still run", async () => {
     const errors: unknown[] = [];
     const schedule = new Schedule(1);
-    const machine = new Machine(schedule, { name: "one" });
+    const machine = new Machine(schedule, "one");
     machine.onError = (error) => errors.push(error);
     machine.startProcess();
     schedule.runOn(machine, 1, "timer", () => {
@@ -151,7 +151,7 @@ describe("the simulator's scheduler", () => {
 describe("a simulated machine's monotonic clock", () => {
   test("a machine with the clock rate 1.05 counts 1,050 ms in one second of virtual time", async () => {
     const schedule = new Schedule(1);
-    const machine = new Machine(schedule, { name: "fast", rate: 1.05 });
+    const machine = new Machine(schedule, "fast", 1.05);
     const before = machine.clock;
     await schedule.run(1_000);
     assert.ok(Math.abs(machine.clock - before - 1_050) < 1e-6);

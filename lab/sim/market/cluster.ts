@@ -25,6 +25,7 @@ import { openEngine } from "../modules/engine.ts";
 import { simulatedClusterName } from "../modules/net.ts";
 import { type Coverage, situationForEvent } from "../world/coverage.ts";
 import { addressesOfRole, type ProcessEvents, SimProcess, simulatedAddress } from "../world/process.ts";
+import type { SimulatedRunOptions } from "../world/world.ts";
 import { createInvariants } from "./invariants.ts";
 import { createIsolationCheck } from "./isolation-invariants.ts";
 import { OrderReplica } from "./order-replica.ts";
@@ -35,12 +36,7 @@ export interface ClusterEvents extends Pick<ProcessEvents, "died" | "emitted"> {
   rowProblem(rows: ReplicaRows): string | undefined;
 }
 
-interface ClusterOptions {
-  /**
-   * Whether the replicas keep their log in a simulated external engine, such as etcd, instead of using the built-in
-   * Raft.
-   */
-  readonly hasEngine: boolean;
+interface ClusterOptions extends Required<Pick<SimulatedRunOptions, "hasEngine">> {
   /** Set if the replicas write to a simulated archive (archive.ts). It replaces the drawn `--log-keep`. */
   readonly archive?: { readonly keptLogBytes: number } | undefined;
   /** Extra items for the features' own clients, which the shoppers do not trade. */
@@ -178,31 +174,14 @@ export function createCluster(
     }
   }
 
-  function formatDisk(
-    { id, machine, disk }: OrderReplica,
-    members: readonly number[],
-    formatted: () => void,
-  ): void {
-    if (hasEngine && id !== members[0]) {
-      schedule.after(0, formatted);
-      return;
-    }
-    machine.startProcess();
-    disk.start();
-    schedule.runOn(machine, 0, "input", () => {
-      const identity = { cluster: simulatedClusterName, replica: id, bootstrapIds: members };
-      const formatting = hasEngine
-        ? bootstrapLog(openEngine(), simulatedClusterName)
+  function formatDisk({ id, disk }: OrderReplica, members: readonly number[], formatted: () => void): void {
+    const identity = { cluster, replica: id, bootstrapIds: members };
+    const format = () =>
+      hasEngine
+        ? bootstrapLog(openEngine(), cluster)
         : formatReplica(disk.directory, identity, logSettings.segmentBytes);
-      formatting.then(
-        () => {
-          machine.endProcess();
-          disk.die();
-          schedule.after(0, formatted);
-        },
-        (error) => schedule.fail(error),
-      );
-    });
+    if (hasEngine && id !== members[0]) schedule.after(0, formatted);
+    else disk.runProcess(format, () => schedule.after(0, formatted));
   }
 
   function newReplica(address: ServiceAddress): OrderReplica {

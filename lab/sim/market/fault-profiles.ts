@@ -5,13 +5,13 @@
  */
 
 import { present } from "../../../src/lib/assert.ts";
-import { seededRandom } from "../../../src/lib/random.ts";
 import { commonFaults } from "../faults/common-faults.ts";
 import type { EngineFailoverFaults } from "../faults/engine-failover-faults.ts";
 import type { FailoverFaults } from "../faults/failover-faults.ts";
 import type { Fault, FaultProfile } from "../faults/nemesis.ts";
 import type { SimCluster } from "./cluster.ts";
 import type { MarketFaults } from "./market-faults.ts";
+import { shareOfSeeds } from "./simulated-feature.ts";
 
 type FaultKind =
   | keyof typeof commonFaults
@@ -123,12 +123,9 @@ const faultWeights: Readonly<Record<FaultKind, Partial<Record<keyof typeof fault
 const engineFaults: readonly FaultKind[] = ["resign under a lease", "cut leader from engine"];
 
 const themeChance = 0.7;
-const failoverShare = 0.15;
-const failoverSalt = 0x66_61696c;
 
 /** Whether the run with this seed has the theme `failovers`. */
-export const hasFailoverTheme = (seed: number): boolean =>
-  seededRandom(seed ^ failoverSalt)() < failoverShare;
+export const hasFailoverTheme = shareOfSeeds(0.15, 0x66_61696c);
 
 export interface MarketFaultProfile extends FaultProfile {
   /**

@@ -8,7 +8,6 @@ import { features } from "../../../src/app/features.ts";
 import { latestRules, rulesOf } from "../../../src/app/schema.ts";
 import { assert } from "../../../src/lib/assert.ts";
 import { OperatingFailure } from "../../../src/lib/failure.ts";
-import { seededRandom } from "../../../src/lib/random.ts";
 import { IncarnationOutdated } from "../../../src/replication/wal/incarnation.ts";
 import type { Digest } from "../../../src/storage/store/port.ts";
 import { type HistoryHeader, type InitialItem, type Operation, placesOrder } from "../../check/history.ts";
@@ -42,7 +41,7 @@ import { readItem, readOrder, searchItems } from "./reads.ts";
 import { replicaRows } from "./replica-rows.ts";
 import { hasRollingUpgrade, oldRules, prepareRollingUpgrade } from "./rolling-upgrade.ts";
 import { createShoppers } from "./shoppers.ts";
-import type { Participant, Simulation } from "./simulated-feature.ts";
+import { type Participant, type Simulation, shareOfSeeds } from "./simulated-feature.ts";
 
 /**
  * Each feature's simulation hooks. They are loaded in the order of the feature list, because their order determines the
@@ -64,18 +63,10 @@ const recoveryTimeoutMs = 90_000;
 const digestRetryMs = 100;
 /** Share of histories in which replicas are added and removed. */
 const membershipChangeShare = 0.3;
-/**
- * The share of runs whose only fault is hanging disks. This choice uses a separate random generator, so that it does
- * not alter the other runs.
- */
-const hungDisksShare = 0.06;
-const hungDisksSalt = 0x68_756e67;
-/**
- * Among the runs with an external log engine, the share that end with the engine losing data. This choice uses a
- * separate random generator.
- */
-const engineLossShare = 0.5;
-const engineLossSalt = 0x6c_6f7373;
+/** Whether hanging disks are a run's only fault. */
+const hasOnlyHungDisks = shareOfSeeds(0.06, 0x68_756e67);
+/** Whether a run with an external log engine ends with the engine losing data. */
+const losesEngineData = shareOfSeeds(0.5, 0x6c_6f7373);
 /**
  * The time within which an order must be answered while only a minority of the disks hang. It covers the worst case:
  * 1. The leader's disk hangs. If the other disks also hung recently, the leader waits three seconds before it transfers
@@ -378,10 +369,9 @@ export function createMarketRun(
       }
       if (faults) {
         await schedule.run(schedule.now + 2_000 * schedule.random());
-        const isDrawn = seededRandom(seed ^ hungDisksSalt)() < hungDisksShare;
         // Skip this scenario if log entries are small. The market is then slower than its clients, so orders would miss
         // the deadline even without a fault.
-        if (isDrawn && !cluster.hasSmallEntries) {
+        if (hasOnlyHungDisks(seed) && !cluster.hasSmallEntries) {
           const isOver = (): boolean => schedule.now >= ms;
           repeatedlyHangMinorityOfDisks(cluster, isOver);
           schedule.after(startupAllowanceMs, () => keepOrderingWithDeadline(isOver));
@@ -402,7 +392,7 @@ export function createMarketRun(
       await awaitRecovery();
       disposableHosts?.stopSupervising();
       checkHistory();
-      if (faults && cluster.hasEngine && seededRandom(seed ^ engineLossSalt)() < engineLossShare) {
+      if (faults && cluster.hasEngine && losesEngineData(seed)) {
         await loseEngineData({ cluster, clients, until: waitUntil, agree: replicasAgree });
       }
     },

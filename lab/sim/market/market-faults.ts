@@ -43,7 +43,7 @@ const diskDamages = {
   },
   loseLog: (replica, { coverage }) => {
     coverage.reached("a log was lost");
-    replica.disk.loseLog();
+    replica.disk.files.wipe(replica.disk.logDirectory);
   },
   damageDatabase: (replica, { coverage }) => {
     coverage.reached("a database was damaged");
@@ -317,7 +317,7 @@ export function createMarketFaults(cluster: SimCluster, isMembershipChanging: ()
   }
 
   function replicaAt(machine: Machine): OrderReplica {
-    return replicas.find((replica) => replica.machine === machine) ?? schedule.pick(replicas);
+    return cluster.replicaAt(machine) ?? schedule.pick(replicas);
   }
 
   function stopGracefully(nemesis: Nemesis, machine: Machine): void {

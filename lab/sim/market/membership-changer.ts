@@ -5,7 +5,6 @@
  * group, and forget an old address only after the group has removed that replica.
  */
 import type { MemberChange } from "../../../src/protocol/process.ts";
-import type { GroupMember } from "../../../src/protocol/process-events.ts";
 import type { SimCluster } from "./cluster.ts";
 import type { OrderReplica } from "./order-replica.ts";
 
@@ -50,7 +49,8 @@ export function createMembershipChanger(cluster: SimCluster, allHealthy: () => b
     const { kind, replica } = change;
     pendingChange = change;
     const members = cluster.committedMembers();
-    if (members !== undefined && isChangeComplete(change, members)) {
+    const member = members?.find(({ id }) => id === replica.id);
+    if (members !== undefined && (kind === "add" ? member?.role === "voter" : member === undefined)) {
       finishChange(change);
       return;
     }
@@ -90,12 +90,4 @@ export function createMembershipChanger(cluster: SimCluster, allHealthy: () => b
       stopped = true;
     },
   };
-}
-
-function isChangeComplete(
-  { kind, replica: { id } }: PendingMembershipChange,
-  members: readonly GroupMember[],
-): boolean {
-  const member = members.find((one) => one.id === id);
-  return kind === "add" ? member?.role === "voter" : member === undefined;
 }

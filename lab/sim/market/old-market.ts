@@ -1,21 +1,15 @@
-/**
- * A market whose rules are older than any that are served, opened while one replica is dead. It must adopt newer rules
- * without that replica, and serve nothing before.
- */
-import { seededRandom } from "../../../src/lib/random.ts";
 import { oldestServedRules } from "../../../src/market/versions.ts";
 import { serviceFrames } from "../../../src/protocol/service.ts";
 import { foundingRulesByMachine } from "../modules/known-rules.ts";
 import { watchFrames } from "../modules/net.ts";
 import type { SimCluster } from "./cluster.ts";
+import { shareOfSeeds } from "./simulated-feature.ts";
 
 /** The frames that no replica may send under the old rules: a catalog's items, and the vote and append with a roster. */
 const forbiddenFrameKinds: readonly number[] = [serviceFrames.feedItems.kind, 44, 45];
-const oldMarketShare = 0.5;
-const oldMarketSalt = 0x6f_6c64;
 
 /** Whether a run that has a rolling upgrade begins with an old market. */
-export const hasOldMarket = (seed: number): boolean => seededRandom(seed ^ oldMarketSalt)() < oldMarketShare;
+export const hasOldMarket = shareOfSeeds(0.5, 0x6f_6c64);
 
 /** Starts the cluster, and resolves when every front-end serves the market. */
 export async function openOldMarket(

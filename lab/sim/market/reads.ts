@@ -9,6 +9,7 @@ import type { Reply } from "../world/http-client.ts";
 import type { Clients } from "./clients.ts";
 import type { KnownItem } from "./order-requests.ts";
 import { replyPosition } from "./retried-write.ts";
+import { okBody } from "./until-answered.ts";
 import { linesToHistoryFields, mutableItemFields, verifiedLines } from "./writes.ts";
 
 /** The share of item reads that ask for a minimum log position with `?atLeast=`. */
@@ -23,10 +24,6 @@ export async function sendGet(clients: Clients, port: number, url: string): Prom
   const outcome = await clients.request(port, { method: "GET", url });
   if (outcome.kind !== "reply") clients.coverage.reached("a read was not answered");
   return outcome.kind !== "reply" || outcome.status === 503 ? undefined : outcome;
-}
-
-function assertOk({ status, body }: Reply, what: string): void {
-  assert(status === 200, () => `${what}: ${status} ${body}`);
 }
 
 /**
@@ -44,7 +41,7 @@ export async function recordRead(
   const reply = await sendGet(clients, port, url);
   if (reply === undefined) return undefined;
   const { status, body } = reply;
-  if (status !== 404 || asked.op !== "query") assertOk(reply, `GET ${url}`);
+  if (status !== 404 || asked.op !== "query") okBody(reply, url);
   const facts = status === 200 ? factsOf(parseBody(body).data, reply) : {};
   const operation = {
     ...facts,
@@ -95,7 +92,7 @@ export async function readStaleItem(clients: Clients, port: number, item: string
   const reply = await sendGet(clients, port, `${clients.itemPath(item)}?consistency=stale&atLeast=${known}`);
   if (reply === undefined) return;
   clients.coverage.reached("a last known value was shown");
-  assertOk(reply, `the last known ${item}`);
+  okBody(reply, `the last known ${item}`);
   assert(replyPosition(reply) >= known, () => `${item} as at ${replyPosition(reply)}, not at least ${known}`);
 }
 

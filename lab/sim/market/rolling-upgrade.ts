@@ -4,18 +4,16 @@
  * only announces the old rules.
  */
 import { latestRules } from "../../../src/app/schema.ts";
-import { seededRandom } from "../../../src/lib/random.ts";
 import { oldestServedRules } from "../../../src/market/versions.ts";
 import type { Fault, Nemesis } from "../faults/nemesis.ts";
 import type { Machine } from "../machines/machine.ts";
 import { olderRulesByMachine } from "../modules/known-rules.ts";
 import type { SimCluster } from "./cluster.ts";
+import { shareOfSeeds } from "./simulated-feature.ts";
 
 export const oldRules = oldestServedRules;
-const upgradeShare = 0.2;
-const upgradeSalt = 0x75_706772;
 
-export const hasRollingUpgrade = (seed: number): boolean => seededRandom(seed ^ upgradeSalt)() < upgradeShare;
+export const hasRollingUpgrade = shareOfSeeds(0.2, 0x75_706772);
 
 /** Call this before the cluster starts. A replica that is added later runs the current release. */
 export function prepareRollingUpgrade(cluster: SimCluster) {

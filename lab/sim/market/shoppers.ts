@@ -62,8 +62,7 @@ export function createShoppers(clients: Clients, actions: readonly ShopperAction
   }
 
   function writeSomething(client: number): void {
-    const { isBusy } = clients;
-    if (isBusy) return;
+    if (clients.isBusy) return;
     let what = schedule.random();
     for (const action of rankedActions) {
       what -= action.chance;

@@ -1,10 +1,21 @@
 /** The interface of a feature's `simulation.ts`, which adds items, clients and invariants to simulated runs. */
+
+import { seededRandom } from "../../../src/lib/random.ts";
 import type { ItemDefinition, LocationDefinition } from "../../../src/market/definition/definition.ts";
 import type { HistoryHeader, Operation } from "../../check/history.ts";
 import type { Nemesis } from "../faults/nemesis.ts";
 import type { Clients } from "./clients.ts";
 import type { SimCluster } from "./cluster.ts";
 import type { ReplicaRows } from "./replica-rows.ts";
+
+/** Returns a test that a `share` of all seeds pass. Each `salt` has a generator of its own, which no run draws from. */
+export function shareOfSeeds(share: number, salt: number): (seed: number) => boolean {
+  return (seed) => seededRandom(seed ^ salt)() < share;
+}
+
+/** Converts the units that a bundle uses of each item to the form of a market's definition. */
+export const toUses = (uses: Readonly<Record<string, number>> = {}) =>
+  Object.entries(uses).map(([name, units]) => ({ item: { kind: "name", name } as const, units }));
 
 export interface Simulation<Situation extends string = string> {
   /**
@@ -34,9 +45,8 @@ export interface Simulation<Situation extends string = string> {
 
 export interface SimulationContext<Situation extends string> {
   /**
-   * The run's seed. To decide whether its clients take part in a run, a feature should use its own generator,
-   * `seededRandom(seed ^ salt)`. Drawing from the shared generator would also change the runs in which they do not take
-   * part.
+   * The run's seed. To decide whether its clients take part in a run, a feature should use `shareOfSeeds`. Drawing
+   * from the shared generator would also change the runs in which they do not take part.
    */
   readonly seed: number;
   /** Whether faults are injected in this run. */

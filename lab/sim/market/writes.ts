@@ -36,18 +36,13 @@ export function jsonRequest(method: string, url: string, body: object): Request 
 /** Builds the JSON body of an order request. */
 export function orderRequestBody({ side: type, lines, short, reference }: OrderRequest): object {
   const [only] = lines as [OrderRequestLine];
-  const more = { type, ...(reference !== undefined && { reference }) };
   const guard = type === "buy" ? "maxPriceMinor" : "minPriceMinor";
-  const termsOf = ({ quantity, limitMinor }: OrderRequestLine): object => {
-    return { quantity, ...(limitMinor !== undefined && { [guard]: limitMinor }) };
-  };
-  const askedLine = (line: OrderRequestLine): object => ({
-    ...(line.by ?? { name: line.item }),
-    ...termsOf(line),
+  const askedLine = ({ by, item, quantity, limitMinor }: OrderRequestLine): object => ({
+    ...(by ?? { name: item }),
+    quantity,
+    [guard]: limitMinor,
   });
-  if (short) return { ...askedLine(only), ...more };
-  const asked = lines.map(askedLine);
-  return { lines: asked, ...more };
+  return { ...(short ? askedLine(only) : { lines: lines.map(askedLine) }), type, reference };
 }
 
 export function batchRequest(orderRequests: readonly OrderRequest[]): Request {
@@ -105,30 +100,32 @@ export function orderWrite(orderRequest: OrderRequest): Write {
     asked: { op: "order", side, ...linesToHistoryFields(lines) },
     request: request(orderRequest),
     others: [...orderVariants(orderRequest).map(request), batchRequest([orderRequest])],
-    told: (data) => historyFieldsFromReply(parseOrder(data), lines, reference),
+    told: (data) => placedOrderFields(data, lines, reference),
   };
 }
 
-/**
- * Asserts that the order in a reply has the requested lines and reference, and returns the fields that the history
- * records.
- */
-function historyFieldsFromReply(
-  placed: Order,
-  asked: readonly OrderedLine[],
-  reference: string | undefined,
-): Pick<Operation, "number" | "value" | "lines"> {
-  const { number } = placed;
-  const shown = verifiedLines(placed);
+/** Asserts that the order or hold in a reply has the `asked` lines, and returns those with its prices, for the history. */
+export function pricedLines(answer: Order | Hold, asked: readonly OrderedLine[]) {
+  const shown = verifiedLines(answer);
   const isSame =
     shown.length === asked.length &&
     shown.every(({ item, quantity }, i) => item === asked[i]?.item && quantity === asked[i]?.quantity);
-  assert(isSame, () => `order ${number} has other lines than were asked for: ${JSON.stringify(shown)}`);
-  assert(placed.reference === reference, () => `order ${number} has the reference ${placed.reference}`);
-  const { lines, value } = linesToHistoryFields(
-    asked.map((line, i) => ({ ...line, ...linePrice(shown[i]) })),
+  assert(isSame, () => `the lines ${JSON.stringify(asked)} are shown as ${JSON.stringify(shown)}`);
+  return linesToHistoryFields(asked.map((line, i) => ({ ...line, ...linePrice(shown[i]) })));
+}
+
+/** Also asserts that the order has the requested reference. */
+export function placedOrderFields(
+  data: unknown,
+  asked: readonly OrderedLine[],
+  reference: string | undefined,
+) {
+  const placed = parseOrder(data);
+  assert(
+    placed.reference === reference,
+    () => `order ${placed.number} has the reference ${placed.reference}`,
   );
-  return { number, ...(lines !== undefined && { lines }), ...(value !== undefined && { value }) };
+  return { number: placed.number, ...pricedLines(placed, asked) };
 }
 
 export function linePrice(line: OrderedLine | undefined): Pick<OrderedLine, "priceMinor"> {

@@ -27,6 +27,13 @@ export function currentMachine(): Machine {
   return machine;
 }
 
+/** Waits for a random time of up to `msMax`, as for a call to the system. It never resolves if the process ends meanwhile. */
+export function simulateDelay(msMax: number): Promise<void> {
+  const machine = currentMachine();
+  const { schedule } = machine;
+  return new Promise((resolve) => schedule.runOn(machine, schedule.random() * msMax, "input", resolve));
+}
+
 /** The shortest timer delay. As in Node, shorter delays are raised to it. */
 const timerDelayMsMin = 1;
 const earlyMsMax = 0.9;
@@ -77,16 +84,8 @@ class Timer {
     return this;
   }
 
-  ref(): this {
-    return this;
-  }
-
   unref(): this {
     return this;
-  }
-
-  hasRef(): boolean {
-    return true;
   }
 }
 

@@ -25,13 +25,11 @@ const outageMs = 5_000;
 /** The time after which an unanswered request fails. */
 const timeoutMs = 1_000;
 
-interface Watcher {
-  readonly machine: Machine;
-  readonly generation: number;
+interface Watcher extends Sender {
   readonly listener: (record: LogRecord) => void;
 }
 
-/** The process that has sent a write. */
+/** The process that has sent a write, or that watches. */
 interface Sender {
   readonly machine: Machine;
   readonly generation: number;

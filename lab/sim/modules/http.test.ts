@@ -17,8 +17,8 @@ async function requestAfter(fault: Fault): Promise<readonly string[]> {
   const schedule = new Schedule(1);
   const network = new Network(schedule);
   enterWorld(network);
-  const client = new Machine(schedule, { name: "client" });
-  const server = new Machine(schedule, { name: "server" });
+  const client = new Machine(schedule, "client");
+  const server = new Machine(schedule, "server");
   for (const machine of [client, server]) machine.startProcess();
   network.ports.set(1, server);
   const seen: string[] = [];

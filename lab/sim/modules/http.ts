@@ -177,13 +177,8 @@ export class Server extends EventEmitter {
 
   /** Registers the server on a simulated port, with the interface of Node's `listen`. */
   listen({ port }: { readonly port: number }, listening?: () => void): this {
-    const machine = this.#machine;
-    const taken = !this.#network.listen(port, machine, this);
     this.#port = port;
-    machine.schedule.runOn(machine, 0, "input", () => {
-      if (taken) this.emit("error", new Error(`port ${port} is taken`));
-      else listening?.();
-    });
+    this.#network.listen(port, this.#machine, this, listening);
     return this;
   }
 

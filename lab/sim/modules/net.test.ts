@@ -11,8 +11,8 @@ const port = 7;
 class TestNetwork {
   readonly schedule = new Schedule(1);
   readonly network = new Network(this.schedule);
-  readonly client = new Machine(this.schedule, { name: "client" });
-  readonly server = new Machine(this.schedule, { name: "server" });
+  readonly client = new Machine(this.schedule, "client");
+  readonly server = new Machine(this.schedule, "server");
   readonly eventLog: string[] = [];
   /** The server's end of the connection. */
   accepted: Socket | undefined;

@@ -6,6 +6,7 @@ import { EventEmitter } from "node:events";
 import { assert } from "../../../src/lib/assert.ts";
 import { ByteReader } from "../../../src/lib/bytes.ts";
 import { helloFrame, readHello } from "../../../src/protocol/hello.ts";
+import { systemError } from "../machines/crash-files.ts";
 import type { Machine } from "../machines/machine.ts";
 import { type Channel, type Network, openChannel } from "../machines/network.ts";
 import { currentMachine, currentNetwork } from "./clock.ts";
@@ -32,10 +33,6 @@ export const frameHeaderBytes = 5;
 const keepAliveProbes = 10;
 /** The cluster name of all processes in a simulated world. */
 export const simulatedClusterName = "simulated";
-
-function socketError(code: string, message: string): Error {
-  return Object.assign(new Error(`${message} ${code}`), { code });
-}
 
 export class Socket extends EventEmitter {
   readonly machine: Machine;
@@ -91,8 +88,7 @@ export class Socket extends EventEmitter {
         if (!reached) unanswered++;
         else if (peer?.isForgotten === true) return this.#reset();
         else unanswered = 0;
-        if (unanswered === keepAliveProbes)
-          this.#runIfOpen(() => this.#closeLocally(socketError("ETIMEDOUT", "read")));
+        if (unanswered === keepAliveProbes) this.#fail("ETIMEDOUT", "read");
         else probe();
       });
     };
@@ -160,7 +156,7 @@ export class Socket extends EventEmitter {
       const server = this.#network.listening.get(port)?.server;
       const back = openChannel(to, this.machine);
       if (!(server instanceof Server) || server.isFull) {
-        this.#network.carry(back, () => this.#failWithRefused(port));
+        this.#network.carry(back, () => this.#fail("ECONNREFUSED", `connect ${port}`));
         return;
       }
       const accepted = new Socket(to, this.machine);
@@ -173,8 +169,8 @@ export class Socket extends EventEmitter {
     });
   }
 
-  #failWithRefused(port: number): void {
-    this.#runIfOpen(() => this.#closeLocally(socketError("ECONNREFUSED", `connect ${port}`)));
+  #fail(code: string, call: string): void {
+    this.#runIfOpen(() => this.#closeLocally(systemError(code, call)));
   }
 
   /** Closes this end of the connection. Its "error" and "close" events are emitted asynchronously, as in Node. */
@@ -193,9 +189,8 @@ export class Socket extends EventEmitter {
     const arrive = (): void => {
       const peer = this.#peer;
       if (peer === undefined) return;
-      peer.#runIfOpen(() =>
-        peer.#closeLocally(how === undefined ? undefined : socketError("ECONNRESET", "read")),
-      );
+      if (how === "at once") peer.#reset();
+      else peer.#runIfOpen(() => peer.#closeLocally(undefined));
     };
     // An immediate reset may overtake data in flight, which is then lost. Any other close arrives after that data.
     if (how === "at once") this.#network.carryUnordered(this.#channel, arrive);
@@ -247,7 +242,7 @@ export class Socket extends EventEmitter {
   }
 
   #reset(): void {
-    this.#runIfOpen(() => this.#closeLocally(socketError("ECONNRESET", "read")));
+    this.#fail("ECONNRESET", "read");
   }
 
   #isRaftConnection(bytes: Buffer): boolean {
@@ -298,13 +293,8 @@ export class Server extends EventEmitter {
   }
 
   listen({ port }: { readonly port: number }, listening?: () => void): this {
-    const { schedule } = this.#machine;
-    const taken = !this.#network.listen(port, this.#machine, this);
     this.#port = port;
-    schedule.runOn(this.#machine, 0, "input", () => {
-      if (taken) this.emit("error", socketError("EADDRINUSE", `listen ${port}`));
-      else listening?.();
-    });
+    this.#network.listen(port, this.#machine, this, listening);
     return this;
   }
 

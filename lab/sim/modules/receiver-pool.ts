@@ -13,24 +13,19 @@ type RequestWatcher = (sender: Machine, url: string, body: string) => () => void
 
 export const webhookRequestWatchers: WeakMap<Schedule, RequestWatcher> = new WeakMap();
 
-export class ReceiverPool {
+export class ReceiverPool extends ProductionPool {
   readonly #url: string;
-  readonly #pool: ProductionPool;
 
   constructor(url: string, options: ReceiverOptions) {
+    super(url, options);
     this.#url = url;
-    this.#pool = new ProductionPool(url, options);
   }
 
-  async post(body: string, headers: Readonly<Record<string, string>>): Promise<AttemptResult> {
+  override async post(body: string, headers: Readonly<Record<string, string>>): Promise<AttemptResult> {
     const sender = currentMachine();
     const onEnd = webhookRequestWatchers.get(sender.schedule)?.(sender, this.#url, body);
-    const result = await this.#pool.post(body, headers);
+    const result = await super.post(body, headers);
     onEnd?.();
     return result;
-  }
-
-  close(): void {
-    this.#pool.close();
   }
 }

@@ -10,14 +10,13 @@ import { schema } from "../../../src/app/schema.ts";
 import { assert, present } from "../../../src/lib/assert.ts";
 import { ByteReader } from "../../../src/lib/bytes.ts";
 import { OperatingFailure } from "../../../src/lib/failure.ts";
-import type { Hash128 } from "../../../src/lib/hash128.ts";
 import type { OrderNumber, Position } from "../../../src/lib/units.ts";
 import { buildTableFields, type RowChanges } from "../../../src/market/state/state.ts";
 import { itemsTable, orderRow } from "../../../src/market/tables/rows.ts";
 import type { ThreadCall, ThreadReport } from "../../../src/storage/sqlite/file/thread-messages.ts";
 import type { ReaderQueries } from "../../../src/storage/sqlite/queries.ts";
 import type { ReaderOptions } from "../../../src/storage/sqlite/reader-worker.ts";
-import { hashToBlob } from "../../../src/storage/sqlite/tables/columns.ts";
+import { hashFromBlob, hashToBlob } from "../../../src/storage/sqlite/tables/columns.ts";
 import {
   changedRowsOf,
   journalOf,
@@ -222,7 +221,9 @@ function readerCalls(rows: MemoryStore): MaybeAsyncCalls<ReaderQueries> {
     revenue: (bounds) => rows.revenue(bounds),
     journalRows: async (positions) => [...(await rows.journalRows(positions as readonly Position[]))],
     answers: async (keys) => {
-      const answers = await rows.answers(decodeHashes(keys));
+      const blob = Buffer.from(keys);
+      const hashes = Array.from({ length: blob.length / 16 }, (_, i) => hashFromBlob(blob, 16 * i));
+      const answers = await rows.answers(hashes);
       return answers.flatMap((answer, place) => (answer === undefined ? [] : [[place, answer] as const]));
     },
     keysAfter: (after) => {
@@ -242,15 +243,4 @@ function readerCalls(rows: MemoryStore): MaybeAsyncCalls<ReaderQueries> {
     snapshotRows: (table, cursor, maxBytes) =>
       present(snapshot, "an open snapshot").rows(table, cursor, maxBytes),
   };
-}
-
-/**
- * Decodes concatenated 128-bit hashes of idempotency keys. Each takes 16 bytes, with the most significant byte first.
- */
-function decodeHashes(keys: Uint8Array): Hash128[] {
-  const view = new DataView(keys.buffer, keys.byteOffset, keys.byteLength);
-  return Array.from({ length: keys.length / 16 }, (_, i): Hash128 => {
-    const word = (at: number): number => view.getUint32(16 * i + at);
-    return [word(12), word(8), word(4), word(0)];
-  });
 }

@@ -14,7 +14,7 @@ afterEach(() => {
 function startMachine(): { schedule: Schedule; machine: Machine } {
   const schedule = new Schedule(1);
   enterWorld(new Network(schedule));
-  const machine = new Machine(schedule, { name: "one" });
+  const machine = new Machine(schedule, "one");
   machine.startProcess();
   return { schedule, machine };
 }

@@ -7,7 +7,7 @@ import { type Outcome, type Request, send } from "../modules/http.ts";
 export type Reply = Extract<Outcome, { kind: "reply" }>;
 
 export function createHttpClient(schedule: Schedule) {
-  const machine = new Machine(schedule, { name: "shoppers" });
+  const machine = new Machine(schedule, "shoppers");
   machine.startProcess();
 
   function wait(ms: number): Promise<void> {

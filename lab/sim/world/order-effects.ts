@@ -5,16 +5,13 @@
  * digits of the stock taken say how often the orders of each quantity took effect. Only clients that race for a last
  * copy order the same quantity; the order logs tell their orders apart by the reference.
  */
+
+import type { CourseOrder } from "../../../published/protocol/messages.ts";
 import { present } from "../../../src/lib/assert.ts";
 import type { InitialItem, Operation, Recording } from "../../check/history.ts";
 
 /** A line of an order server's log. */
-export interface LoggedOrder {
-  readonly number: number;
-  readonly name: string;
-  readonly quantity: number;
-  readonly reference?: string | undefined;
-}
+export type LoggedOrder = Pick<CourseOrder, "number" | "name" | "quantity" | "reference">;
 
 /** The order logs and the stock, as their files have them after all requests have ended. */
 export interface FinalState {

@@ -68,10 +68,7 @@ export class SimProcess {
     run: (host: ProcessHost) => Promise<RunningProcess>,
   ) {
     const { schedule } = network;
-    this.machine = new Machine(schedule, {
-      name,
-      rate: 1 + clockRateDeviationMax * (2 * schedule.random() - 1),
-    });
+    this.machine = new Machine(schedule, name, 1 + clockRateDeviationMax * (2 * schedule.random() - 1));
     this.machine.onError = (error) => this.#dieOfError(error);
     network.ports.set(port, this.machine);
     this.#network = network;

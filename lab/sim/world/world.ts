@@ -16,7 +16,7 @@ import { raftWatchers } from "../modules/raft-step.ts";
 import { unmountAll } from "../modules/replica-disk.ts";
 import { removeTextFiles } from "../modules/text-files.ts";
 import { fatalErrors, ProcessEnded } from "./process.ts";
-import type { Verdict } from "./task.ts";
+import type { Task, Verdict } from "./task.ts";
 
 /**
  * Thrown if a simulated run violates one of the system's guarantees. `history` contains the operations recorded so far.
@@ -31,11 +31,7 @@ export class PromiseBroken extends Error {
   }
 }
 
-export interface SimulatedRunOptions {
-  readonly seed: number;
-  /** How long the run injects faults, in virtual milliseconds. */
-  readonly ms: number;
-  readonly faults: boolean;
+export interface SimulatedRunOptions extends Pick<Task, "seed" | "ms" | "faults"> {
   /**
    * Whether the replicas keep their log in a simulated external engine, such as etcd, instead of using the built-in
    * Raft.

@@ -13,8 +13,8 @@ import {
   unitsTakenByLines,
 } from "./model-stock.ts";
 
-const expectedHoldAnswer = (id: string, { version, lines }: ModelHold, state = "active"): LinkedAnswer => {
-  return { hold: id, state, version, lines };
+const expectedHoldAnswer = (id: string, { version, lines }: ModelHold): LinkedAnswer => {
+  return { hold: id, state: "active", version, lines };
 };
 
 /**

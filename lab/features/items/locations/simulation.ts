@@ -1,13 +1,5 @@
-/**
- * In a quarter of the simulated runs, the market also has linked items (bundles, variants and locations; see shop.ts),
- * with clients of their own. Every run checks that all units of every item are accounted for at every location.
- *
- * The feature's own tests cover what is not simulated: sell orders, stocktakes, and a variant that joins or leaves a
- * product with limits.
- */
-import { seededRandom } from "../../../../src/lib/random.ts";
 import { type ItemDefinition, toStockFields } from "../../../../src/market/definition/definition.ts";
-import type { Simulation } from "../../../sim/market/simulated-feature.ts";
+import { type Simulation, shareOfSeeds, toUses } from "../../../sim/market/simulated-feature.ts";
 import { createCustomers } from "./customers.ts";
 import { findOversoldItem, findUnaccountedUnits } from "./invariants.ts";
 import {
@@ -20,18 +12,11 @@ import {
 import { type BundleOrLocationSituation, situations } from "./situations.ts";
 import { addSouthLocationLater, drawStaffChange } from "./staff.ts";
 
-const shareOfRunsWithLinkedItems = 0.25;
-const linkedItemsSeedSalt = 0x6c_69705e;
-
-export const hasLinkedItems = (seed: number): boolean =>
-  seededRandom(seed ^ linkedItemsSeedSalt)() < shareOfRunsWithLinkedItems;
+export const hasLinkedItems = shareOfSeeds(0.25, 0x6c_69705e);
 
 const items = initialLinkedState.items.map(
   ({ item: name, priceMinor, product, uses, free }): ItemDefinition => {
-    const used = Object.entries(uses).map(([pool, units]) => ({
-      item: { kind: "name", name: pool } as const,
-      units,
-    }));
+    const used = toUses(uses);
     const terms = initialLinkedState.limits[product ?? ""];
     return {
       ...{ name, priceMinor },
