@@ -45,7 +45,7 @@ export interface ItemHistory {
  * Whether the effect is an order, and so adds to the item's traded volume. A look-up of an order (`query`) counts too,
  * because it may be the only evidence of that order. Cancellations and item changes do not count.
  */
-export const isTrade = ({ operation }: ItemEffect): boolean =>
+export const isTrade = ({ operation }: Pick<ItemEffect, "operation">): boolean =>
   placesOrder(operation) || operation.op === "query";
 
 export function splitHistoryByItem(

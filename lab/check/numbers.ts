@@ -3,6 +3,7 @@
  * history, every order and every cancellation must also have been requested by a client.
  */
 import { endTimeOf, type Operation, placesOrder, type Recording, splitIntoItemShares } from "./history.ts";
+import { isTrade } from "./item-history.ts";
 import { type MergedRequests, type MergedWrite, orderPosition } from "./requests.ts";
 import type { ViolationCollector } from "./verdict.ts";
 
@@ -22,7 +23,7 @@ export function checkOrderNumbers(
   if (!history.header.complete) return;
   const unknown = requests.writes.filter(({ outcome }) => outcome === "unknown");
   const lost = unknown.filter(({ operation }) => placesOrder(operation)).map(({ operation }) => operation);
-  checkOrderNumberGaps(inOrder.filter(isOrder), lost, findings);
+  checkOrderNumberGaps(inOrder.filter(isTrade), lost, findings);
   const found = [...requests.orders.values()].map(({ operation }) => operation);
   checkPhantomOrders(
     found.filter(({ op }) => op === "query"),
@@ -35,12 +36,6 @@ export function checkOrderNumbers(
 const positionOfWrite = ({ operation }: MergedWrite): number => operation.position ?? -1;
 const orderNumberOfWrite = ({ operation }: MergedWrite): number => operation.number ?? -1;
 
-/**
- * Whether the write is an order. That includes an order that is known only because a client looked it up (a `query`
- * operation).
- */
-const isOrder = ({ operation }: MergedWrite): boolean => placesOrder(operation) || operation.op === "query";
-
 function checkNumbersRiseWithPositions(inOrder: readonly MergedWrite[], findings: ViolationCollector): void {
   let previous: MergedWrite | undefined;
   let order: MergedWrite | undefined;
@@ -51,7 +46,7 @@ function checkNumbersRiseWithPositions(inOrder: readonly MergedWrite[], findings
       findings.add("duplicate-position", message, [previous.operation, write.operation]);
     }
     previous = write;
-    if (!isOrder(write)) continue;
+    if (!isTrade(write)) continue;
     const steps = order === undefined ? 0 : position - positionOfWrite(order);
     if (order !== undefined && steps > 0) {
       const numbers = orderNumberOfWrite(write) - orderNumberOfWrite(order);

@@ -18,7 +18,8 @@ import {
   splitIntoItemShares,
 } from "./history.ts";
 
-interface RestockRule {
+/** A server's automatic restock rule: an item that has `when` units or fewer is eventually filled up to `to`. */
+export interface RestockRule {
   readonly when: number;
   readonly to: number;
 }

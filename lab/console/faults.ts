@@ -23,6 +23,9 @@ const allowedRequests: ReadonlySet<ControlRequest["verb"]> = new Set([
   "heal",
 ]);
 
+export const askProcess = async (directory: string, name: string) =>
+  (await askStatus(directory)).processes.find((each) => each.name === name);
+
 /**
  * Simulates the loss of a disk: kills the order replica named `given`, deletes its directory, and starts it again, so
  * that it recovers from the other replicas. `meanwhile` runs while the replica is down.
@@ -38,7 +41,7 @@ export async function loseDisk(
   const name = present(resolveProcessNames(given, cluster)[0], "a replica");
   await askSupervisorOrThrow(directory, { verb: "kill", name, stayDown: true });
   await eventually(`${name} to be down`, async () => {
-    const now = (await askStatus(directory)).processes.find((each) => each.name === name);
+    const now = await askProcess(directory, name);
     return now?.life === "down" && now.pid === null;
   });
   await rm(join(directory, name), { recursive: true });
@@ -50,8 +53,7 @@ export async function loseDisk(
 /** The supervisor may have restarted a killed process meanwhile, and then refuses to start it. */
 async function startIfDown(directory: string, name: string): Promise<void> {
   await askSupervisorOrThrow(directory, { verb: "start", name }).catch(async (error: unknown) => {
-    const row = (await askStatus(directory)).processes.find((each) => each.name === name);
-    if (!row?.pid) throw error;
+    if (!(await askProcess(directory, name))?.pid) throw error;
   });
 }
 

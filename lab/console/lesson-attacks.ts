@@ -4,7 +4,7 @@ import type { FaultRequest } from "../../src/health/faults.ts";
 import { askStatus } from "../../src/processes/supervisor/control/control-client.ts";
 import { type Answer, call, dataOf } from "../harness/http.ts";
 import { eventually } from "../harness/wait.ts";
-import { injectFault, loseDisk } from "./faults.ts";
+import { askProcess, injectFault, loseDisk } from "./faults.ts";
 import { findItemsSafeToOrder } from "./items-safe-to-order.ts";
 
 export interface LessonMarket {
@@ -16,76 +16,61 @@ export interface LessonMarket {
 }
 
 /** Performs the individual steps of a lesson on a running market: orders, look-ups and injected faults. */
-class LessonDriver {
-  readonly #market: LessonMarket;
-  readonly #orderReference: string;
-  #item = "";
+function createLessonDriver(market: LessonMarket, lesson: number) {
+  const { directory, url, token, resource } = market;
+  let item = "";
 
-  constructor(market: LessonMarket, lesson: number) {
-    this.#market = market;
-    this.#orderReference = `lesson-${lesson}`;
-  }
-
-  async #send(path: string, body?: unknown, key?: string): Promise<Answer> {
-    const { url, token } = this.#market;
-    const sent = { ...(body !== undefined && { body }), ...(key !== undefined && { key }) };
-    return await call(`${url}/api/${path}`, { ...sent, ...(token !== undefined && { token }) });
-  }
+  const send = (path: string, body?: unknown, key?: string) =>
+    call(`${url}/api/${path}`, { body, key, token });
 
   /** Orders one unit. The order's `reference` names the lesson, so that the lesson's check can find it. */
-  async order(key: string = randomUUID(), name?: string): Promise<Answer> {
-    const body = { name: name ?? this.#item, quantity: 1, reference: this.#orderReference };
-    return await this.#send("orders", body, key);
-  }
+  const order = (key: string = randomUUID(), name = item): Promise<Answer> =>
+    send("orders", { name, quantity: 1, reference: `lesson-${lesson}` }, key);
 
-  /** Chooses the item that the lesson will order. Call it before injecting faults, while the market still answers. */
-  async chooseItem(): Promise<void> {
-    const { items } = await findItemsSafeToOrder(this.#market);
-    const found = items.find(({ quantity, maxPerCustomer }) => quantity > 10 && maxPerCustomer === undefined);
-    if (found === undefined)
-      throw new Error(
-        "The lesson needs an item with more than ten units in stock, and no sale, waiting list or limit per customer. Add or restock one.",
+  return {
+    order,
+    injectFault: (request: FaultRequest) => injectFault(directory, request),
+    waitForLeader: () => eventually("a leader", async () => (await askStatus(directory)).leader !== null),
+
+    /** Chooses the item that the lesson will order. Call it before injecting faults, while the market still answers. */
+    async chooseItem(): Promise<void> {
+      const { items } = await findItemsSafeToOrder(market);
+      const found = items.find(
+        ({ quantity, maxPerCustomer }) => quantity > 10 && maxPerCustomer === undefined,
       );
-    this.#item = found.name;
-  }
+      if (found === undefined)
+        throw new Error(
+          "The lesson needs an item with more than ten units in stock, and no sale, waiting list or limit per customer. Add or restock one.",
+        );
+      item = found.name;
+    },
 
-  /** Creates a new "Lifeboat" item with ten units for the lesson to sell out, and returns its name. */
-  async addScarceItem(): Promise<string> {
-    const name = `Lifeboat ${randomUUID().slice(0, 4)}`;
-    dataOf(await this.#send(this.#market.resource, { name, priceMinor: 500, quantity: 10 }));
-    return name;
-  }
+    /** Creates a new "Lifeboat" item with ten units for the lesson to sell out, and returns its name. */
+    async addScarceItem(): Promise<string> {
+      const name = `Lifeboat ${randomUUID().slice(0, 4)}`;
+      dataOf(await send(resource, { name, priceMinor: 500, quantity: 10 }));
+      return name;
+    },
 
-  /** Look the item up, so that the front-ends have it in their caches. */
-  async warmCaches(): Promise<void> {
-    for (let i = 0; i < 6; i++)
-      await this.#send(`${this.#market.resource}/${encodeURIComponent(this.#item)}`);
-  }
+    /** Look the item up, so that the front-ends have it in their caches. */
+    async warmCaches(): Promise<void> {
+      for (let i = 0; i < 6; i++) await send(`${resource}/${encodeURIComponent(item)}`);
+    },
 
-  async injectFault(request: FaultRequest): Promise<void> {
-    await injectFault(this.#market.directory, request);
-  }
+    async loseDisk(): Promise<void> {
+      const { leader, processes } = await askStatus(directory);
+      const name = processes.find(({ role, name }) => role === "order" && name !== leader)?.name ?? "";
+      await loseDisk(directory, name, () => order());
+      await eventually(`${name} to start`, async () => (await askProcess(directory, name))?.life === "ready");
+    },
 
-  async loseDisk(): Promise<void> {
-    const { leader, processes } = await askStatus(this.#market.directory);
-    const follower = processes.find(({ role, name }) => role === "order" && name !== leader);
-    const name = follower?.name ?? "";
-    await loseDisk(this.#market.directory, name, () => this.order());
-    await eventually(`${name} to start`, async () => {
-      const { processes: now } = await askStatus(this.#market.directory);
-      return now.find((row) => row.name === name)?.life === "ready";
-    });
-  }
-
-  async frontendNames(): Promise<readonly string[]> {
-    const { processes } = await askStatus(this.#market.directory);
-    return processes.filter(({ role }) => role === "frontend").map(({ name }) => name);
-  }
-
-  async waitForLeader(): Promise<void> {
-    await eventually("a leader", async () => (await askStatus(this.#market.directory)).leader !== null);
-  }
+    async frontendNames(): Promise<readonly string[]> {
+      const { processes } = await askStatus(directory);
+      return processes.filter(({ role }) => role === "frontend").map(({ name }) => name);
+    },
+  };
 }
+type LessonDriver = ReturnType<typeof createLessonDriver>;
 
 const killRequest = (name: string, stayDown = false) => ({ verb: "kill", name, stayDown }) as const;
 
@@ -144,7 +129,7 @@ const lessonScripts: readonly ((attacker: LessonDriver) => Promise<unknown>)[] =
 
 /** Performs the steps of a lesson, numbered from 1. Resolves when there is a leader again. */
 export async function runLessonScript(market: LessonMarket, lesson: number): Promise<void> {
-  const attacker = new LessonDriver(market, lesson);
+  const attacker = createLessonDriver(market, lesson);
   await attacker.waitForLeader();
   await attacker.chooseItem();
   try {

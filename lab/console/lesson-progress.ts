@@ -6,12 +6,10 @@ import type { LessonProgress } from "../../src/ui/model/lesson-progress.ts";
 import { poll } from "../harness/wait.ts";
 import { gatherEvidence } from "../lessons/evidence.ts";
 import type { Lesson, LessonEvidence } from "../lessons/lesson.ts";
-import { lessons } from "../lessons/lessons.ts";
+import { lessons, referenceOf } from "../lessons/lessons.ts";
 import { evaluateLessonSteps, isStepMissing } from "../lessons/progress.ts";
 
 const evidenceTimeoutMs = 20_000;
-
-const referenceOf = (lesson: Lesson): string => `lesson-${lessons.indexOf(lesson) + 1}`;
 
 function progressOf(lesson: Lesson, evidence: LessonEvidence): LessonProgress {
   const steps = evaluateLessonSteps(lesson, referenceOf(lesson), evidence);

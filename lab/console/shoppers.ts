@@ -20,9 +20,11 @@ import {
 import type { Frame, ShopperState, TimedOrder } from "../../src/ui/model/frames.ts";
 import type { Operation } from "../check/history.ts";
 import { formatVerdict, verifyHistory } from "../check/main.ts";
+import { call, dataOf } from "../harness/http.ts";
 import { type RunningShop, startShop } from "../shopper/main.ts";
 import type { ShopReport } from "../shopper/report.ts";
 import { findItemsSafeToOrder } from "./items-safe-to-order.ts";
+import type { LessonMarket } from "./lesson-attacks.ts";
 import {
   areClientErrorsExpected,
   type Contradiction,
@@ -30,11 +32,7 @@ import {
   type ShopperFindings,
 } from "./verdicts.ts";
 
-export interface ShopperOptions {
-  readonly url: string;
-  readonly token: string | undefined;
-  /** The path segment under /api/ at which this market serves its items, such as "stocks". */
-  readonly resource: string;
+export interface ShopperOptions extends Omit<LessonMarket, "directory"> {
   readonly publish: (frame: Frame) => void;
   /** Whether anybody has the console open. If not, the shoppers stop. */
   readonly isWatched: () => boolean;
@@ -230,13 +228,9 @@ export function createShoppers(options: ShopperOptions) {
 
   /** Orders one unit. Returns the order's number, or `undefined` after an error or a missing reply. */
   async function orderOne(name: string, key: string): Promise<number | undefined> {
-    const headers: Record<string, string> = { "content-type": "application/json", "idempotency-key": key };
-    if (token !== undefined) headers.authorization = `Bearer ${token}`;
-    const body = JSON.stringify({ name, quantity: 1 });
-    const signal = AbortSignal.timeout(requestTimeoutMs);
+    const request = { body: { name, quantity: 1 }, key, token, answerWithinMs: requestTimeoutMs };
     try {
-      const reply = await fetch(`${url}/api/orders`, { method: "POST", headers, signal, body });
-      return reply.ok ? ((await reply.json()) as { data: { number: number } }).data.number : undefined;
+      return Number(dataOf(await call(`${url}/api/orders`, request)).number);
     } catch {
       // The failure can be ignored here: the round's regular shoppers report any outage.
       return undefined;

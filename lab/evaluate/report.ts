@@ -100,19 +100,15 @@ th:first-child { text-align: left; } th { font-weight: 600; } tbody th { font-we
   h2, h3, h4, dt, .legend { break-after: avoid; } .scroll { overflow: visible; } }
 `;
 
-function renderTableCell(value: string | number | undefined): string {
-  if (value === undefined) return "<td>–</td>";
-  return `<td>${escapeHtml(typeof value === "number" ? formatNumber(value) : value)}</td>`;
+function renderCell(value: string | number = "–"): string {
+  return escapeHtml(typeof value === "number" ? formatNumber(value) : value);
 }
 
 function renderTable({ caption, columns, rows }: Table): string {
   const head = columns.map((column) => `<th scope="col">${escapeHtml(column)}</th>`).join("");
   const body = rows.map(([name = "", ...cells]) => {
-    const shown = typeof name === "number" ? formatNumber(name) : name;
-    return `<tr><th scope="row">${escapeHtml(shown)}</th>${columns
-      .slice(1)
-      .map((_, at) => renderTableCell(cells[at]))
-      .join("")}</tr>`;
+    const shown = columns.slice(1).map((_, at) => `<td>${renderCell(cells[at])}</td>`);
+    return `<tr><th scope="row">${renderCell(name)}</th>${shown.join("")}</tr>`;
   });
   // The wrapper lets a wide table scroll sideways on a narrow screen; `tabindex` makes that work with the keyboard.
   const label = escapeHtml(caption);

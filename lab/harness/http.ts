@@ -25,8 +25,8 @@ export interface HttpRequestOptions {
   readonly text?: string;
   /** The Content-Type of the body; default JSON. */
   readonly type?: string;
-  readonly key?: string;
-  readonly token?: string;
+  readonly key?: string | undefined;
+  readonly token?: string | undefined;
   readonly answerWithinMs?: number;
   /** Keeps connections. By default, each request has its own. */
   readonly agent?: Agent;

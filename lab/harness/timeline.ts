@@ -2,6 +2,8 @@
  * Records the events of a market's processes, as `bazaar watch` shows them, and finds process exits that the test did
  * not cause.
  */
+
+import { within } from "../../src/lib/waiting.ts";
 import { watchSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
 import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 
@@ -46,16 +48,14 @@ export class Timeline {
     matches: (event: TimelineEvent) => boolean,
     withinMs: number,
   ): Promise<TimelineEvent | undefined> {
-    const { promise, resolve } = Promise.withResolvers<TimelineEvent | undefined>();
+    const { promise, resolve } = Promise.withResolvers<TimelineEvent>();
     const listen = (event: TimelineEvent): void => {
       if (matches(event)) resolve(event);
     };
     this.#listeners.add(listen);
-    const timer = setTimeout(() => resolve(undefined), withinMs);
-    const found = await promise;
-    clearTimeout(timer);
+    const found = await within(withinMs, promise);
     this.#listeners.delete(listen);
-    return found;
+    return found === "late" ? undefined : found;
   }
 
   /** Waits for the next event of this kind from the process `name`. Throws if none arrives within a minute. */

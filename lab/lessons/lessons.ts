@@ -27,6 +27,9 @@ const leaderKillStep = (killed: { readonly process: string } | undefined) =>
     `Kill the leader: ${commandToType("kill")} leader`,
   );
 
+/** The `reference` of the orders that belong to a lesson. */
+export const referenceOf = (lesson: Lesson): string => `lesson-${lessons.indexOf(lesson) + 1}`;
+
 export const lessons: readonly Lesson[] = [
   {
     title: "Everything dies",

@@ -1,7 +1,7 @@
 /** Options of `bazaar shop`: a plain object that the command line, tests and benchmarks fill. */
 
+import type { RestockRule } from "../check/restocks.ts";
 import type { DialectChoice } from "./dialects/all.ts";
-import type { RestockRule } from "./dialects/dialect.ts";
 import type { Patience } from "./silence-watch.ts";
 
 export type ShopMode = "session" | "mixed" | "search" | "lookup" | "order" | "query";

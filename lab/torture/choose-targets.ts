@@ -4,7 +4,7 @@
 import { pick, type Random } from "../../src/lib/random.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import type { ProcessRow } from "../harness/market.ts";
-import { type FaultTarget, type Role, rolesOfTarget } from "./fault-kinds.ts";
+import { type FaultTarget, type Role, rolesByTarget } from "./fault-kinds.ts";
 
 /** Thrown when a fault cannot be injected because no suitable process is available. The fault is then skipped. */
 export class NoFaultTarget extends Error {
@@ -29,7 +29,7 @@ export function chooseTargets(
     processes.filter(({ life, name }) => life === "ready" && !busy.has(name)),
     roleOf,
   );
-  const parts = rolesOfTarget(target).map((role) => free.get(role) ?? []);
+  const parts = rolesByTarget[target].map((role) => free.get(role) ?? []);
   if (target.startsWith("all") ? parts.every(isEmpty) : parts.some(isEmpty)) {
     throw new NoFaultTarget(`no process available: ${target}`);
   }

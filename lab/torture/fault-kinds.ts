@@ -26,8 +26,6 @@ export const rolesByTarget = {
 
 export type FaultTarget = keyof typeof rolesByTarget;
 
-export const rolesOfTarget = (target: FaultTarget): readonly Role[] => rolesByTarget[target];
-
 export type FaultAction =
   | "kill"
   | "kill-while-paused"
@@ -160,7 +158,7 @@ export const allFaultKinds = Object.keys(faultKinds) as readonly FaultKind[];
  */
 export function resourcesAffectedBy(kind: FaultKind, target: FaultTarget): readonly AffectedResource[] {
   const { affects } = faultKinds[kind];
-  return affects === undefined ? rolesOfTarget(target) : [affects];
+  return affects === undefined ? rolesByTarget[target] : [affects];
 }
 
 /** Whether the fault loses or damages data on the target's disk. */

@@ -9,19 +9,16 @@ import { Market } from "../harness/market.ts";
 import { countEvents, distinctWarnings } from "./event-summary.ts";
 import type { InjectedFault } from "./fault-injector.ts";
 import type { FaultKind } from "./fault-kinds.ts";
-import { createNemesis } from "./nemesis.ts";
+import { createNemesis, type NemesisOptions } from "./nemesis.ts";
 import { runRecordedLoad } from "./recorded-run.ts";
 import { ResizableDisk, whyCannotMount } from "./resizable-disk.ts";
-import { type ClusterShape, hasTarget } from "./schedule.ts";
+import { hasTarget } from "./schedule.ts";
 import { whyCannotInjectSyncFaults } from "./sync-faults.ts";
 import { hotItems, testMarket } from "./test-market.ts";
 import { WallClock, whyCannotSetClock } from "./wall-clock.ts";
 import { longestGapMs, quantile } from "./write-gaps.ts";
 
-export interface TortureOptions extends ClusterShape {
-  readonly seconds: number;
-  readonly kinds: readonly FaultKind[];
-  readonly seed: number;
+export interface TortureOptions extends NemesisOptions {
   /**
    * The total number of clients that send one request at a time. This does not count the readers that pipeline their
    * requests, or that query the replicas directly.

@@ -11,7 +11,6 @@ import { type RunContext, waitForHealthOrExplain } from "./recorded-run.ts";
 import { type ClusterShape, generateFaultRounds, type PlannedFault } from "./schedule.ts";
 
 const ordersBetweenRounds = 10;
-const ordersTimeoutMs = 60_000;
 
 export interface NemesisOptions extends ClusterShape {
   readonly seed: number;
@@ -66,7 +65,7 @@ export function createNemesis(options: NemesisOptions, print: (line: string) => 
             break;
           }
           injector.markAllHealthy();
-          await load.waitForOrders(ordersBetweenRounds, ordersTimeoutMs);
+          await load.waitForOrders(ordersBetweenRounds);
         }
         await sleep(round.restMs);
       }

@@ -3,13 +3,7 @@ import type { TortureReport } from "./main.ts";
 
 const roundToTenth = (ms: number): number => Math.round(ms * 10) / 10;
 
-function countRows(
-  counts: Readonly<Partial<Record<string, number>>>,
-): readonly (readonly [string, string])[] {
-  return Object.entries(counts).map(([name, count]) => [name, `${count}`] as const);
-}
-
-function formatTwoColumns(rows: readonly (readonly [string, string])[]): readonly string[] {
+function formatTwoColumns(rows: readonly (readonly [string, unknown])[]): readonly string[] {
   const width = Math.max(0, ...rows.map(([left]) => left.length));
   return rows.map(([left, right]) => `  ${left.padEnd(width)}  ${right}`);
 }
@@ -20,14 +14,14 @@ export function formatTortureReport(report: TortureReport): string {
     `torture of ${shape.orders} order replicas, ${shape.frontends} front-ends and ${shape.catalogs} catalogs for ${Math.round(report.seconds)} s, seed ${report.seed}; disks: ${report.disks}`,
     "",
     `faults, in ${report.rounds} rounds:`,
-    ...formatTwoColumns(countRows(report.faults)),
+    ...formatTwoColumns(Object.entries(report.faults)),
     ...report.notRun.map(({ kind, why }) => `  not run: ${kind}, because it ${why}`),
     ...formatTwoColumns(
-      countRows(report.passedOver).map(([kind, count]) => [`no target for ${kind}`, count]),
+      Object.entries(report.passedOver).map(([kind, count]) => [`no target for ${kind}`, count]),
     ),
     "",
     "events:",
-    ...formatTwoColumns(countRows(report.happened)),
+    ...formatTwoColumns(Object.entries(report.happened)),
     ...report.warnings.map((warning) => `  warning from ${warning}`),
     "",
     "operations:",
@@ -51,9 +45,4 @@ export function formatTortureReport(report: TortureReport): string {
   if (report.history !== undefined) lines.push(`history: ${report.history}`);
   if (report.data !== undefined) lines.push(`data: ${report.data}`);
   return `${lines.join("\n")}\n`;
-}
-
-/** The exit code of `bazaar torture`: 3 if the run found an anomaly, otherwise 0. */
-export function tortureExitCode({ anomalies }: TortureReport): 0 | 3 {
-  return anomalies.length === 0 ? 0 : 3;
 }

@@ -19,8 +19,9 @@ import {
   type FaultKind,
   type FaultTarget,
   faultKinds,
+  type Role,
   resourcesAffectedBy,
-  rolesOfTarget,
+  rolesByTarget,
 } from "./fault-kinds.ts";
 
 /** The number of processes of each role. */
@@ -77,7 +78,7 @@ export function maxMinoritySize(orders: number): number {
  * the target "all" may hit it.
  */
 function targetExists(target: FaultTarget, { orders, catalogs }: ClusterShape): boolean {
-  const roles = rolesOfTarget(target);
+  const roles: readonly Role[] = rolesByTarget[target];
   const isMissing =
     (catalogs === 0 && roles.includes("catalog")) || (orders === 1 && roles.includes("leader"));
   return target === "all" || !(isMissing || (orders === 1 && roles.includes("follower")));

@@ -5,7 +5,7 @@
 
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
 import { useColours } from "../../../src/cli/output/event-text.ts";
-import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
+import { onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import {
   CommandFailure,
   type ExitCode,
@@ -58,7 +58,6 @@ export async function run(flags: FlagsOf<"demo">): Promise<ExitCode> {
   const stopped = new AbortController();
   onStopSignals({
     stop: () => stopped.abort(new CommandFailure(exitCodes.failure, "The demo was stopped.")),
-    kill: () => process.exit(forcedStopExitCode),
   });
   transcript.add(
     "Bazaar plays the scenarios of published course systems, on real processes in a temporary directory.",

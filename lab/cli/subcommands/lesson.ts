@@ -5,7 +5,7 @@ import { type ExitCode, exitCodes, usageFailure } from "../../../src/lib/command
 import { poll } from "../../../src/lib/waiting.ts";
 import { gatherEvidence } from "../../lessons/evidence.ts";
 import type { LessonEvidence, LessonStep } from "../../lessons/lesson.ts";
-import { lessons } from "../../lessons/lessons.ts";
+import { lessons, referenceOf } from "../../lessons/lessons.ts";
 import { evaluateLessonSteps, isStepMissing, repairSteps } from "../../lessons/progress.ts";
 
 /**
@@ -15,8 +15,6 @@ import { evaluateLessonSteps, isStepMissing, repairSteps } from "../../lessons/p
 const lessonTimeoutMs = 15_000;
 const overviewTimeoutMs = 2_000;
 const pollMs = 200;
-
-const lessonOrderReference = (i: number): string => `lesson-${i + 1}`;
 
 /**
  * Returns the lessons' steps, each marked as done or missing. While the next missing step is one that the market takes
@@ -34,9 +32,8 @@ function waitForMarketSteps(
 }
 
 async function printLessonOverview(data: string): Promise<ExitCode> {
-  const references = lessons.map((_, i) => lessonOrderReference(i));
-  const all = await waitForMarketSteps(data, references, overviewTimeoutMs, (evidence) =>
-    lessons.map((lesson, i) => evaluateLessonSteps(lesson, lessonOrderReference(i), evidence)),
+  const all = await waitForMarketSteps(data, lessons.map(referenceOf), overviewTimeoutMs, (evidence) =>
+    lessons.map((lesson) => evaluateLessonSteps(lesson, referenceOf(lesson), evidence)),
   );
   for (const [i, { title, page }] of lessons.entries()) {
     const mark = all[i]?.some(isStepMissing) ? " " : "✓";
@@ -47,16 +44,15 @@ async function printLessonOverview(data: string): Promise<ExitCode> {
 
 export async function run(flags: FlagsOf<"lesson">, [number]: readonly string[]): Promise<ExitCode> {
   if (number === undefined) return await printLessonOverview(flags.data);
-  const i = Number(number) - 1;
-  const chosen = lessons[i];
+  const chosen = lessons[Number(number) - 1];
   if (chosen === undefined)
     throw usageFailure(`There is no such lesson. Choose one from 1 to ${lessons.length}.`);
   const [steps = []] = await waitForMarketSteps(
     flags.data,
-    [lessonOrderReference(i)],
+    [referenceOf(chosen)],
     lessonTimeoutMs,
     (evidence) => {
-      const seen = evaluateLessonSteps(chosen, lessonOrderReference(i), evidence);
+      const seen = evaluateLessonSteps(chosen, referenceOf(chosen), evidence);
       return [seen.some(isStepMissing) ? seen : [...seen, ...repairSteps(evidence.cluster)]];
     },
   );

@@ -4,7 +4,7 @@
  */
 
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
-import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
+import { onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import { chooseMarket } from "../../../src/cli/startup/market-choice.ts";
 import {
   CommandFailure,
@@ -74,7 +74,7 @@ export async function run(
 ): Promise<ExitCode> {
   const options = await rehearsalOptionsFromFlags(flags, settings);
   const stopped = new AbortController();
-  onStopSignals({ stop: () => stopped.abort(), kill: () => process.exit(forcedStopExitCode) });
+  onStopSignals({ stop: () => stopped.abort() });
   try {
     const report = await rehearse(options, (line) => process.stderr.write(`${line}\n`), stopped.signal);
     process.stdout.write(flags.json ? `${JSON.stringify(report)}\n` : formatRehearsal(report));

@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
 import { refuseRealShopIn } from "../../../src/cli/diagnosis/real-shop.ts";
-import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
+import { onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import { ClientFailure } from "../../../src/client/failure.ts";
 import { accessStatus } from "../../../src/health/access-status.ts";
 import {
@@ -12,6 +12,7 @@ import {
   exitCodes,
   usageFailure,
 } from "../../../src/lib/command-line/command-failure.ts";
+import { clearLine, printOverBar } from "../../../src/lib/command-line/progress.ts";
 import { systemErrorCode } from "../../../src/lib/failure.ts";
 import { requestLimits } from "../../../src/market/values/request-limits.ts";
 import { askStatus } from "../../../src/processes/supervisor/control/control-client.ts";
@@ -163,11 +164,7 @@ async function shopOptionsFromFlags(
   };
 }
 
-const clearLine = "\r\u001b[K";
-
-function printNotice(line: string): void {
-  process.stderr.write(`${process.stderr.isTTY ? clearLine : ""}${replaceControlCharacters(line)}\n`);
-}
+const printNotice = (line: string): void => printOverBar(replaceControlCharacters(line));
 
 /** Adds the names of the faults to a report with mismatches. Only the whole recording can prove them. */
 async function withFaults(report: ShopReport, record: string | undefined): Promise<ShopReport> {
@@ -187,7 +184,7 @@ async function waitForShoppers(
   isVerbose: boolean,
 ): Promise<ShopReport> {
   const { stderr } = process;
-  onStopSignals({ stop: shop.stop, kill: () => process.exit(forcedStopExitCode) }, ["SIGINT"]);
+  onStopSignals({ stop: shop.stop }, ["SIGINT"]);
   stderr.write(announcement);
   const unwatch =
     stderr.isTTY && !isVerbose

@@ -9,12 +9,7 @@ import { resolve } from "node:path";
 import type { TierHost } from "../../../published/programs/processes.ts";
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
 import { eventLine, timeOfDay } from "../../../src/cli/output/event-text.ts";
-import {
-  forcedStopExitCode,
-  onOutputClosed,
-  onShellExit,
-  onStopSignals,
-} from "../../../src/cli/output/stop-signals.ts";
+import { onOutputClosed, onShellExit, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import { chooseMarket } from "../../../src/cli/startup/market-choice.ts";
 import {
   marketOfDialect,
@@ -132,7 +127,7 @@ async function serve(config: CourseConfig, own: TierAddress): Promise<void> {
   const print = (text: string): void => write(`${timeOfDay(Date.now())}  ${own.name.padEnd(10)}  ${text}`);
   const stopRequest = Promise.withResolvers<undefined>();
   const stop = (): void => stopRequest.resolve(undefined);
-  onStopSignals({ stop, kill: () => process.exit(forcedStopExitCode) });
+  onStopSignals({ stop });
   onOutputClosed(stop);
   onShellExit(stop);
   const files = config.role === "frontend" ? "" : `; its files are in ${config.directory}`;

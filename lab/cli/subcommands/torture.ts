@@ -2,11 +2,11 @@
 
 import { randomInt } from "node:crypto";
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
-import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
-import { type ExitCode, usageFailure } from "../../../src/lib/command-line/command-failure.ts";
+import { onStopSignals } from "../../../src/cli/output/stop-signals.ts";
+import { type ExitCode, exitCodes, usageFailure } from "../../../src/lib/command-line/command-failure.ts";
 import { parseFaultsFlag } from "../../torture/fault-kinds.ts";
 import { torture } from "../../torture/main.ts";
-import { formatTortureReport, tortureExitCode } from "../../torture/report.ts";
+import { formatTortureReport } from "../../torture/report.ts";
 
 export async function run(flags: FlagsOf<"torture">): Promise<ExitCode> {
   const chosen = parseFaultsFlag(flags.faults);
@@ -22,7 +22,7 @@ export async function run(flags: FlagsOf<"torture">): Promise<ExitCode> {
   const options = { ...shape, seconds, clients, rate, seed, kinds: chosen.kinds };
   // On the first signal, the run undoes its faults, checks the history so far, and removes its files.
   const stopped = new AbortController();
-  onStopSignals({ stop: () => stopped.abort(), kill: () => process.exit(forcedStopExitCode) });
+  onStopSignals({ stop: () => stopped.abort() });
   const report = await torture(
     record === undefined ? options : { ...options, record },
     (line) => process.stderr.write(`${line}\n`),
@@ -31,5 +31,5 @@ export async function run(flags: FlagsOf<"torture">): Promise<ExitCode> {
   process.stdout.write(
     flags.json ? `${JSON.stringify(report, undefined, 2)}\n` : formatTortureReport(report),
   );
-  return tortureExitCode(report);
+  return report.anomalies.length === 0 ? exitCodes.ok : exitCodes.verification;
 }

@@ -3,6 +3,7 @@
  * mapped-dialect.ts creates a dialect from a JSON mapping, and dialect-service.ts sends its requests.
  */
 import type { Side } from "../../../src/client/types.ts";
+import type { RestockRule } from "../../check/restocks.ts";
 import type { OrderRequest, ReportedItem, ReportedOrder } from "../port/service.ts";
 
 export interface DialectRequest {
@@ -21,12 +22,6 @@ export interface DialectCall<About, Told> {
    * not describe such a reply.
    */
   readonly read: (body: string, status?: number, about?: About) => Told;
-}
-
-/** A server's automatic restock rule: an item that has `when` units or fewer is eventually filled up to `to`. */
-export interface RestockRule {
-  readonly when: number;
-  readonly to: number;
 }
 
 export interface Dialect {

@@ -24,21 +24,22 @@ export interface StopHandlers {
   onStillStopping?(): void;
   /** If given, it is called for SIGHUP, which is then no request to stop. */
   onHangUp?: (() => void) | undefined;
-  /** Called on the second request to stop. It should exit at once. */
-  kill(): void;
+  /** Called on the second request to stop. It should exit at once, as the default does. */
+  kill?(): void;
 }
 
 export function onStopSignals(
   handlers: StopHandlers,
   signals: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP"],
 ): void {
+  const { kill = () => process.exit(forcedStopExitCode) } = handlers;
   let firstAt: number | undefined;
   const signalled = (): void => {
     if (firstAt === undefined) {
       firstAt = performance.now();
       setTimeout(() => handlers.onStillStopping?.(), duplicateSignalWindowMs).unref();
       handlers.stop();
-    } else if (performance.now() - firstAt >= duplicateSignalWindowMs) handlers.kill();
+    } else if (performance.now() - firstAt >= duplicateSignalWindowMs) kill();
   };
   for (const signal of signals) process.on(signal, (signal === "SIGHUP" && handlers.onHangUp) || signalled);
 }

@@ -38,7 +38,7 @@ import { takeBackup } from "../../storage/backup/take-backup.ts";
 import { lacksSpace } from "../../storage/sqlite/file/file-failure.ts";
 import type { AppendOnlyTable } from "../../storage/store/row-ranges.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { forcedStopExitCode, onStopSignals } from "../output/stop-signals.ts";
+import { onStopSignals } from "../output/stop-signals.ts";
 
 /** Lowers this process's priority, so that the backup does not slow down orders. */
 function lowerProcessPriority(): void {
@@ -119,7 +119,7 @@ export async function run(flags: FlagsOf<"backup">, operands: readonly string[])
   const parent = file === "-" ? tmpdir() : dirname(resolve(file));
   const output =
     file === "-" ? openStandardOutput() : await withAccessTo(parent, () => openFileOutput(file, force));
-  onStopSignals({ stop, kill: () => process.exit(forcedStopExitCode) });
+  onStopSignals({ stop });
   const take = (progress: Progress): Promise<BackupContents> => {
     const tracked = trackOutput(output, progress);
     progress.report("opening a snapshot of the database");
