@@ -14,7 +14,8 @@ export type Hash128 = readonly [number, number, number, number];
 
 const rotateLeft = (x: number, bits: number): number => (x << bits) | (x >>> (32 - bits));
 
-function finalMix(hash: number): number {
+/** The finalizer of MurmurHash3, which makes every bit of the result depend on all input bits. */
+export function finalMix(hash: number): number {
   let h = hash;
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b);
   h = Math.imul(h ^ (h >>> 13), 0xc2b2ae35);
