@@ -89,8 +89,11 @@ export class SimDisk {
     };
     machine.startProcess();
     this.start();
-    machine.schedule.runOn(machine, 0, "input", () =>
-      work().then(end, (error) => machine.schedule.fail(error)),
+    machine.schedule.runOn(
+      machine,
+      0,
+      "input",
+      () => void work().then(end, (error) => machine.schedule.fail(error)),
     );
   }
 
