@@ -316,7 +316,11 @@ export class BazaarClient {
    * Pay out the refunds that are due for an order and its exchanges, through your payment provider (docs/build/payouts.md).
    * If the call throws, repeat it. See `GET /orders/{number}/purchase`.
    */
-  async payOut(number: number, provider: PaymentProvider, { record }: O.PayoutOptions = {}): Promise<Payout> {
+  async payOut(
+    number: number,
+    provider: PaymentProvider,
+    { record = true }: O.PayoutOptions = {},
+  ): Promise<Payout> {
     const send = (outcome: O.PayoutOutcome): Promise<O.OrderChangeResult> =>
       this.#api.change("POST", `/orders/${number}/purchase/outcome`, outcome, undefined, reply.changedOrder);
     return await payOut(() => this.purchase(number), provider, record ? send : undefined);
@@ -328,7 +332,7 @@ export class BazaarClient {
    * or else the call throws.
    */
   runPayouts(provider: PaymentProvider, options: RunPayoutsOptions): Promise<never> {
-    return runPayouts(this.#api, this, (order) => this.payOut(order, provider, { record: true }), options);
+    return runPayouts(this.#api, this, (order) => this.payOut(order, provider), options);
   }
 
   /**

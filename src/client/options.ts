@@ -66,7 +66,10 @@ export interface RunPayoutsOptions {
     read(): string | undefined | Promise<string | undefined>;
     write(position: string): unknown;
   };
-  /** The log position after which the program begins, at its first run and after a restore. The default is 0. */
+  /**
+   * The log position after which the program begins, at its first run and after a restore. The default is 0, but a
+   * first run without this option throws if it finds older refunds that nobody has confirmed.
+   */
   readonly start?: number;
   /** The longest pause before unfinished payouts are tried again. The default is a minute. */
   readonly retryMs?: number;

@@ -70,7 +70,7 @@ export interface PurchasesPage extends Page {
 export interface PayoutOptions {
   /**
    * Record each transfer's key and the outcome in the market, so that programs agree on the key, and staff see the
-   * outcome. Requires the scope `checkout`.
+   * outcome. Requires the scope `checkout`. The default is true.
    */
   readonly record?: boolean;
 }

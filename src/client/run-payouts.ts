@@ -47,17 +47,29 @@ function orderToCompare(change: Change): number | undefined {
   }
 }
 
+const listedPurchases = (market: Market): AsyncIterable<Purchase> =>
+  eachRow<"purchases", Purchase>("purchases", (before) => market.purchasesInNeed(before ? { before } : {}));
+
+const namedOrdersMax = 10;
+
+/** Names some orders with a payment whose refunds nobody has confirmed. */
+async function ordersWithOpenRefunds(market: Market): Promise<readonly number[]> {
+  const found: number[] = [];
+  for await (const { orders, references, payableMinor = 0, confirmedMinor = 0 } of listedPurchases(market)) {
+    if (references.length > 0 && payableMinor > confirmedMinor) found.push(...orders.slice(0, 1));
+    if (found.length === namedOrdersMax) break;
+  }
+  return found;
+}
+
 /** Yields the orders of each purchase for which some program has claimed a transfer, and not reported its end. */
 async function* unfinishedTransfers(market: Market): AsyncGenerator<readonly number[]> {
   // A market whose purchases have no version records no claims, and would answer the list with 503 until the deadline.
   const [newest] = (await market.orders({ limit: 1 })).orders;
   const found = newest && (await market.purchase(newest.number));
   if (found?.kind !== "found" || found.purchase.version === undefined) return;
-  const listed = eachRow<"purchases", Purchase>("purchases", (before) =>
-    market.purchasesInNeed(before ? { before } : {}),
-  );
   // No program can finish a transfer whose references were erased.
-  for await (const { orders, payout, unreferencedOrders } of listed)
+  for await (const { orders, payout, unreferencedOrders } of listedPurchases(market))
     if (payout?.reason === "transferring" && unreferencedOrders.length === 0) yield orders;
 }
 
@@ -73,9 +85,10 @@ export async function runPayouts(
   api: Requester,
   market: Market,
   payOut: (order: number) => Promise<Payout>,
-  { position, start = 0, retryMs = 60_000, signal, onPayout, onError = logError }: RunPayoutsOptions,
+  { position, start, retryMs = 60_000, signal, onPayout, onError = logError }: RunPayoutsOptions,
 ): Promise<never> {
-  let after = (await position.read()) || `${start}`;
+  const stored = await position.read();
+  let after = stored || `${start ?? 0}`;
   let [retryAtMs, pauseMs] = [0, retryMs];
   /** The orders whose payout threw, oldest first, each with the position from which it was found. One entry per order. */
   const waiting = new Map<number, string>();
@@ -124,11 +137,11 @@ export async function runPayouts(
     after = next;
   }
 
-  async function recover(error: unknown): Promise<void> {
+  async function recover(error: unknown): Promise<undefined> {
     if (hasStatus(error, 410) && error.next !== undefined) {
       onError(error);
       // A restore also drops the claims and outcomes of refunds that it keeps, so all purchases are compared again.
-      after = `${Math.min(start, Number(error.next))}`;
+      after = `${Math.min(start ?? 0, Number(error.next))}`;
       waiting.clear();
       return;
     }
@@ -138,6 +151,14 @@ export async function runPayouts(
     onError(error);
     await api.sender.pauseAfterInterruption(signal);
   }
+
+  // Before a shop had a program, staff may have paid refunds in another way without recording that.
+  let older: readonly number[] | undefined = stored || start !== undefined ? [] : undefined;
+  while (older === undefined) older = await ordersWithOpenRefunds(market).catch(recover);
+  if (older.length > 0)
+    throw new Error(
+      `This first run would pay older refunds, including those of order ${older.join(", ")}. Look through Unsettled in the back office, and correct each refund that was paid in another way. Then give runPayouts the option "start: 0".`,
+    );
 
   for (;;) {
     if (performance.now() >= retryAtMs) await retry().catch(recover);

@@ -172,7 +172,9 @@ async function playTurns(market: BazaarClient, staff: Staff, day: Day, seen: Set
   books.sendInDashboard(day.dashboard);
   const programs = [0, -1].map((i) =>
     stepwise((pause) =>
-      market.payOut(present(orders.at(i), "an order"), books.api(day.status, pause, i === 0)),
+      market.payOut(present(orders.at(i), "an order"), books.api(day.status, pause, i === 0), {
+        record: false,
+      }),
     ),
   );
   // A transfer may be under way while staff lower a refund, so the limit is the day's highest promise.
@@ -193,7 +195,7 @@ async function assertSettles(market: BazaarClient, { books, orders, promised }: 
   const bounced = sum(
     books.transfers.map((one) => (one.status === "failed" && !one.acknowledged ? one.amountMinor : 0)),
   );
-  const payout = await market.payOut(present(orders[0], "the order"), books.api());
+  const payout = await market.payOut(present(orders[0], "the order"), books.api(), { record: false });
   assert.equal(books.sent(), Math.max(before, promised - bounced), "all is paid, except what has bounced");
   const owed = promised - books.sent();
   assert.deepEqual(payout, {

@@ -29,6 +29,7 @@ async function openShop(t: TestContext, options?: WorldOptions) {
         return market.runPayouts(shop.provider, {
           position: { read: () => disk.position, write },
           retryMs: 0,
+          start: 0,
           onError: (_, order) => errors.push(order),
           ...more,
         });
@@ -263,4 +264,32 @@ test("the program ends if it is aborted, if its key lacks a scope, or if its pos
   assert.deepEqual([first.transfers(), second.transfers(), disk.position], [[10], [], undefined]);
   disk.position = "yesterday";
   await assert.rejects(start(), { status: 400, message: /after/ });
+});
+
+test("a first run pays older refunds only if it is told to, and a later run does not ask", async (t) => {
+  const { buy, start, market, provider, disk } = await openShop(t);
+  const [inCash, byCard] = [await buy(), await buy()];
+  for (const { refund } of [inCash, byCard]) await refund(10);
+  const stop = new Error("The page has ended.");
+  const position = { read: () => disk.position, write: () => Promise.reject(stop) };
+  const runByDefault = () => market.runPayouts(provider, { position });
+  await assert.rejects(runByDefault, /older refunds, including those of order 1, 0\..*"start: 0"/);
+  await market.correctRefund(inCash.number, { refundId: 1, paidElsewhere: true });
+  assert.deepEqual([inCash.transfers(), byCard.transfers()], [[], []]);
+  await start()();
+  await byCard.refund(5);
+  await assert.rejects(runByDefault, stop);
+  assert.deepEqual([inCash.transfers(), byCard.transfers()], [[], [10, 5]]);
+  disk.position = "";
+  await assert.rejects(runByDefault, stop);
+});
+
+test("no program begins a transfer while staff are told to make card refunds", async (t) => {
+  const { buy, start, market, provider } = await openShop(t, { config: { cardRefunds: "staff" } });
+  const { number, refund, shows } = await buy();
+  await refund(10);
+  const refusal = { status: 403, message: /Set "card-refunds" to "program"/ };
+  await assert.rejects(market.payOut(number, provider), refusal);
+  await assert.rejects(start(), refusal);
+  await shows([], "unconfirmed");
 });

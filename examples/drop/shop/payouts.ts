@@ -24,7 +24,7 @@ function loggingProvider(market: BazaarClient): PaymentProvider {
 
 /** Refunds what the buyer is owed for an order's purchase. Call it when something has changed at Stripe. */
 export const payOut = (market: BazaarClient, number: number): Promise<Payout> =>
-  market.payOut(number, loggingProvider(market), { record: true });
+  market.payOut(number, loggingProvider(market));
 
 /** Refunds what buyers are owed after each change in the market. */
 export const runPayouts = (market: BazaarClient): Promise<never> =>

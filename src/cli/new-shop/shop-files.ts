@@ -21,7 +21,7 @@ const settingsFileText = ({ cardRefunds }: ShopChoices): string => `{
   "data": "${shopPaths.data}",
   // The first start creates the market from this file. Do not edit it afterwards.
   "market": "${shopPaths.market}",
-  // Who makes card refunds: "staff" or "program". Change it before you start a payout program.
+  // Who makes card refunds: "staff" or "program". A payout program needs "program".
   ${cardRefunds ? "" : "// "}"card-refunds": "${cardRefunds ?? "staff"}",
   // A continuous backup. Before a real sale, name a directory on another disk, or s3://BUCKET/PATH.
   "archive": "${shopPaths.archive}"

@@ -5,15 +5,20 @@ import { purchaseForApi, referencesBeforeCorrections } from "../../../features/o
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { bookedSign } from "../../../market/money/order-payment.ts";
-import { numbersOf, type PurchaseOrders } from "../../../market/money/purchase.ts";
+import { latestOutcome, numbersOf, type PurchaseOrders } from "../../../market/money/purchase.ts";
 import { bookedMethods } from "../../../market/tables/order-events.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { failureResponder } from "../../http/handler-failure.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import { addPositionHeader, respondData, respondProblem } from "../../http/request/http-context.ts";
-import { orderNotFound, readTimedOut } from "../../http/request/problem.ts";
+import {
+  addPositionHeader,
+  rejectRequest,
+  respondData,
+  respondProblem,
+} from "../../http/request/http-context.ts";
+import { orderNotFound, problem, readTimedOut } from "../../http/request/problem.ts";
 import { type Call, route, submit } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import { boolean, data, integer, page, reply, string, stringEnum } from "../../http/schemas/replies.ts";
@@ -41,6 +46,11 @@ function withPurchase(
     .then(async (reads) => await use(await readPurchase(reads, call.parameter), reads))
     .catch(failureResponder(call, readTimedOut));
 }
+
+const staffMakeRefunds = problem(
+  "forbidden",
+  'This shop\'s staff are told to make card refunds, so a program would pay them twice. Set "card-refunds" to "program" in the bazaar.json of each host, and restart it.',
+);
 
 const obstacleMessages = {
   "sell-order": "This is a sell order, for which the customer paid nothing. Check the order's number.",
@@ -169,10 +179,18 @@ export const api = featureApi({
       summary:
         "Record what your payout program found when it compared a purchase with the payment provider's records. Send the `version` that the purchase had before the program asked the provider, so that Bazaar can refuse an outdated finding.",
       body: outcomeBody,
+      errors: ["forbidden"],
       changes: { commands: ["record-payout"], counter: orderChangeCounter },
       handle: (call) =>
         withPurchase(call, ({ states }) => {
           const { version: purchaseVersion, reason, ...outcome } = call.body;
+          // The back office keeps staff away from a transfer that has begun, so a program may finish it.
+          const beginsTransfer = reason === "transferring" && latestOutcome(states)?.reason !== reason;
+          if (
+            beginsTransfer &&
+            readSettingValues(payoutSettings, call.context.config).cardRefunds === "staff"
+          )
+            return rejectRequest(call.http, staffMakeRefunds);
           submit(call, {
             kind: "record-payout",
             order: call.parameter,
