@@ -1431,6 +1431,15 @@ export interface components {
                 readonly line: number;
                 readonly order: number;
                 readonly problem: string;
+                /** @description The possible answers, if Bazaar asks how to read the file. */
+                readonly choices?: readonly {
+                    /** @description To pick this choice, send this value in the query parameter `answer`. */
+                    readonly answer: string;
+                    /** @description A description of the choice, to show to a person. */
+                    readonly label: string;
+                    /** @description The total number of units that Bazaar would then read from the file. */
+                    readonly units?: number;
+                }[];
                 /** @description What was found. docs/reference/findings.md lists the codes. */
                 readonly code?: string;
                 /** @description The finding in sentences for a screen: it names each remedy by its label, and no flag. */

@@ -529,6 +529,19 @@ export function parsePackingOrder(value: unknown) {
   };
 }
 
+export const optionalOfImportedParcels_problems_choices = {
+  units: f.integer,
+};
+
+export function parseImportedParcels_problems_choices(value: unknown) {
+  const from = f.fields(value, "ImportedParcels.problems.choices");
+  return {
+    answer: f.text(from, "answer"),
+    label: f.text(from, "label"),
+    ...f.optionalFields(from, optionalOfImportedParcels_problems_choices),
+  };
+}
+
 export const optionalOfRemedy = {
   value: f.text,
   input: f.word<"heading" | "location" | "text">,
@@ -545,6 +558,7 @@ export function parseRemedy(value: unknown) {
 }
 
 export const optionalOfImportedParcels_problems = {
+  choices: f.each(f.nested(parseImportedParcels_problems_choices)),
   code: f.text,
   text: f.text,
   facts: f.nested((value) => f.fields(value, "an object")),

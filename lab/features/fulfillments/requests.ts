@@ -13,7 +13,8 @@ const lifetimeSeconds = 1_800;
 export function parcelImportRequest(rows: readonly ParcelRow[]): Request {
   const lines = rows.map(({ number, tracking, line }) => `${number},${tracking},${line},1`);
   const body = ["order,tracking,line,quantity", ...lines].join("\n");
-  return { method: "POST", url: "/to-ship/import", headers: { "content-type": "text/csv" }, body };
+  const answers = [...new Set(rows.map(({ number }) => `answer=parcel-${number}=further`))].join("&");
+  return { method: "POST", url: `/to-ship/import?${answers}`, headers: { "content-type": "text/csv" }, body };
 }
 
 export function requestForAction(clients: Clients, action: Action): Request {

@@ -29,6 +29,9 @@ export const findingCodes = {
   "repeated-count": ["asks", "An item's rows may be bins, recounts or subtotals."],
   "moved-stock": ["asks", "Units have left or arrived since the count sheet was exported."],
   "repeated-delivery": ["asks", "A recent delivery with another name has the same rows."],
+  "repeated-edit": ["asks", "A stock has changed since the export by just the amount of its edit."],
+  "foreign-export": ["asks", "An export from another market, or from before a restore, would change items."],
+  "further-parcel": ["asks", "A row may mean a parcel that the order has already."],
   "similar-title": ["refuses", "An added item may be an existing one, because no skus tell them apart."],
   "count-surplus": ["refuses", "An item would keep more units than were counted."],
   "unreadable-file": ["refuses", "The file is empty, damaged, or not a table."],
@@ -73,10 +76,8 @@ export const findingCodes = {
   "uncertain-match": ["warns", "A row differs from the item to which it is applied."],
   "stock-meaning": ["warns", "The stock changes in a way that may be unexpected, or not at all."],
   "sale-change": ["warns", "An item goes on sale, becomes free, or ships differently."],
-  "foreign-export": ["warns", "The export is from another market, so all of its values apply."],
   "incomplete-check": ["warns", "A check could not be completed."],
   "unknown-status": ["warns", "A parcel's status is not understood."],
-  "further-parcel": ["warns", "A row may mean a parcel that the order has already."],
 } as const satisfies Record<string, readonly [Verdict, meaning: string]>;
 
 export type FindingCode = keyof typeof findingCodes;

@@ -73,7 +73,7 @@ export async function planChanges(
   const seen = new SeenChanges();
   const newItems = new NewItems();
   const matchedByName = new Set<number>();
-  const survey = { hasCounts: false, hasKnownItems: false, isForeignExport: false, withoutQuantity: 0 };
+  const survey = { hasCounts: false, hasKnownItems: false, withoutQuantity: 0 };
   let changesPrices = false;
   let reliesOnNames = false;
   let batchSize: number = importLimits.rowsPerBatch;
@@ -141,7 +141,6 @@ export async function planChanges(
   /** `given` is the row as it was before matching. */
   function planRow(given: ItemFileRow, match: MatchOutcome, candidates?: CandidateItems): Outcome {
     survey.hasCounts ||= hasCount(given);
-    survey.isForeignExport ||= given.exported?.isFrom(market) === false;
     if (match instanceof Finding) return match;
     if (match === "waits") return undefined;
     if (match === "skipped") return skip(given, productRowSkipReason);
@@ -174,6 +173,10 @@ export async function planChanges(
     }
     const change = planEdit(match, context);
     if (change === undefined || change instanceof Finding) return change;
+    if (change.kind === "changed" && given.exported?.isFrom(market) === false)
+      questions.ask("export", row.line, { all: "Apply all values of the file" }, () => {
+        return finding.foreignExport`The file was exported from another market, or from this one before a restore. So all of its values would replace those of items such as ${{ item: change.item.name }}, including the values that you did not edit. To apply only your edits, export again, and repeat them.`;
+      });
     const hasUnits = row.stocks !== undefined;
     newItems.add(given, match);
     if (change.kind === "added" && !change.item.hasNoStock && !hasUnits) survey.withoutQuantity++;
@@ -234,14 +237,12 @@ export async function planChanges(
   }
 
   function* fileWarnings(): Iterable<Finding> {
-    const { hasCounts, isForeignExport, withoutQuantity: count } = survey;
+    const { hasCounts, withoutQuantity: count } = survey;
     if (job.kind === "count" && !isOwnCountSheet(context))
       yield finding.stockMeaning`A count replaces all of an item's bins at that location.`;
     yield* unreadSheetWarnings(file.table);
     if (replacesStock(job) && !hasCounts && findings.problemCount === 0)
       yield finding.stockMeaning`No stock is replaced, because no row has a quantity.`;
-    if (isForeignExport && totals.changed > 0)
-      yield finding.foreignExport`The file was exported from another market, or from this one before a restore. So it does not tell what you edited: all of its values replace those of the items with the same sku or name.`;
     if (count === 0) return;
     const hasColumn = file.columns.has("quantity") || file.perLocationColumns.length > 0;
     const cause = hasColumn ? "the quantity is empty" : "no column of quantities was found in the file";

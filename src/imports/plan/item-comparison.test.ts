@@ -159,12 +159,13 @@ test("an import refuses a row whose `availableFrom` is after its `availableUntil
 test("importing an edited spreadsheet row a second time does not change the item again", () => {
   const row = exportedRow({ name: "Bergkäse", sku: "B-7", priceMinor: 400, stocks: atDefault(15) });
   const now = { name: "Bergkäse", sku: "B-7", priceMinor: 400, quantity: 15, supplied: 17 };
-  assert.deepEqual(editOrProblem(compareWithMarket(row, now)), {});
+  assert.equal(compareWithMarket(row, now), undefined, "the quantity waits for an answer");
+  assert.deepEqual(editOrProblem(compareWithMarket({ ...row, stocks: atDefault(10) }, now)), {});
 });
 
 test("a quantity edited in an exported file is not imported if the item's stock has been adjusted since the export", () => {
   const row = exportedRow({ stocks: atDefault(15) });
-  assert.deepEqual(editOrProblem(compareWithMarket(row, { quantity: 13, supplied: 17 })), {});
+  assert.equal(compareWithMarket(row, { quantity: 13, supplied: 17 }), undefined);
   assert.match(
     String(editOrProblem(compareWithMarket(row, { quantity: 30, supplied: 32 }))),
     /changed since .*Export again/,

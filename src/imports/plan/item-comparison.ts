@@ -91,7 +91,10 @@ export const keepsStock = (row: ItemFileRow, item: ItemRow, { job }: PlanContext
   (rowQuantities(row).some(({ location, quantity }) => quantity !== stockAt(item, location).quantity) ||
     (row.locationsNotCarryingItem ?? []).some((location) => stockAt(item, location).quantity > 0));
 
-const appliedWarning = finding.stockMeaning`The edited quantity is not applied, because the stock has already been changed by the same amount since the export.`;
+const appliedLabels = {
+  yes: "This edit was applied before: leave the stock as it is",
+  no: "That was another change: apply the edit too",
+};
 const committedWarning = finding.stockMeaning`The quantity of an export is what can be bought. It must leave out the committed units on the shelf.`;
 
 /** Applies the edited quantities of Bazaar's own export as differences, so that the sales since the export are kept. */
@@ -99,18 +102,24 @@ function editedDeltas(
   row: ItemFileRow,
   exported: ExportedItem,
   item: ItemRow,
-  { job, file }: PlanContext,
-): StockDelta[] | Finding {
+  { job, file, questions }: PlanContext,
+): PlannedDeltas {
   const deltas: StockDelta[] = [];
   for (const { location, quantity } of rowQuantities(row)) {
     const [atExport, stock] = [exported.stockAt(location), stockAt(item, location)];
     const edited = quantity - atExport.quantity;
-    // An adjustment is a restock, an edit or a transfer. One that equals the edit is this file, imported before.
+    // An adjustment is a restock, an edit or a transfer. One that equals the edit may be this file, imported before.
     const since = edited === 0 ? 0 : netStockAdjustment(item, location) - atExport.netAdjustment;
     if (since !== 0 && since !== edited)
       return finding.outdatedExport`The stock of ${describeStock(item, location)} was changed since this file was exported: it was adjusted by ${{ since }}, not counting orders. Export again, and repeat the edit.`;
-    const delta = edited - since;
-    if (since !== 0) file.rowWarnings.add(row.line, appliedWarning);
+    const applied =
+      since === 0
+        ? "no"
+        : questions.ask("applied", row.line, appliedLabels, () => {
+            return finding.repeatedEdit`The row changes the stock of ${describeStock(item, location)} by ${{ edited }}, and it was adjusted by just that since the export. Was that this edit, for example in an earlier import?`;
+          });
+    if (applied === undefined) return undefined;
+    const delta = applied === "yes" ? 0 : edited;
     if (delta > 0 && item.committed !== undefined) file.rowWarnings.add(row.line, committedWarning);
     // A user who replaces the stock may have typed in the whole shelf. An unedited cell still has the free units.
     const after = (edited === 0 ? stock.quantity : onHand(stock)) + delta;

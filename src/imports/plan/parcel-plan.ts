@@ -27,7 +27,7 @@ import { foldName } from "../../market/values/names.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import type { ParcelRow } from "../interpret/parcels/parcel-row.ts";
 import {
-  furtherParcelWarning,
+  furtherParcelQuestion,
   otherUnitsProblem,
   repetitionProblem,
   trackingTextProblem,
@@ -42,7 +42,6 @@ import {
 
 export interface ParcelPlan {
   readonly command: FulfillCommand | Omit<Extract<Command, { kind: "change-tracking" }>, "id">;
-  readonly warning?: Finding | undefined;
   /** The order and its pick list as they will be after the command. The order's next parcel is planned from these. */
   readonly stateAfter: OrderState;
   readonly restOfPickList: ListedParts;
@@ -86,7 +85,7 @@ export function planParcel(parcel: ImportedParcel): ParcelPlan | Refusal | Findi
   const id = eventsOfKind(state, "order-fulfilled").length + 1;
   // Only the market knows which committed units the parcel takes, so `moved` stays empty.
   const stateAfter = after({ ...command, kind: "order-fulfilled", id, lines, moved: [], ...predicted });
-  return { ...picked, warning: furtherParcelWarning(parcel), stateAfter };
+  return furtherParcelQuestion(parcel) ?? { ...picked, stateAfter };
 }
 
 type FulfillCommand = Omit<Extract<Command, { kind: "fulfill" }>, "id"> & {

@@ -51,7 +51,7 @@ test("an item export can be edited, saved as tab-separated UTF-16, and imported 
   const utf16 = writeTestFile("edited.txt", "");
   writeFileSync(utf16, Buffer.from(edited, "utf16le"));
   assert.match(await runSubcommand("import", utf16), /^0 added, 1 changed, \d+ unchanged\n/);
-  assert.match(await runSubcommand("import", utf16), /^0 added, 0 changed, /);
+  assert.match(await runSubcommand("import", utf16, "--answer", "applied=yes"), /^0 added, 0 changed, /);
   assert.match(await runSubcommand("export", "items"), /^Bergkäse,.*,4,15,/m);
   assert.match(await runSubcommand("export", "movements"), /item-added,\d+,Bergkäse,,12,0,,,,0,local,,,\r\n/);
   assert.match(

@@ -61,6 +61,11 @@ const choiceSchema = reply(
   { units },
 );
 
+export const choicesSchema = describe(
+  "The possible answers, if Bazaar asks how to read the file.",
+  array(choiceSchema),
+);
+
 const problemSchema = reply(
   { problem: string },
   {
@@ -69,7 +74,7 @@ const problemSchema = reply(
       "The file's headings, if another choice of columns may fix the problem.",
       array(string),
     ),
-    choices: describe("The possible answers, if Bazaar asks how to read the file.", array(choiceSchema)),
+    choices: choicesSchema,
     ...findingFields,
   },
 );

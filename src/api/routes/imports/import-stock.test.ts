@@ -93,17 +93,18 @@ test("importing an edited export applies only the edits, exactly once, even afte
   assert.deepEqual(after["Air - 42 / a=b"], { ...before["Air - 42 / a=b"], ...quantities });
   assert.deepEqual(after["Air - 43"], { price: "99", "quantity @ default": "0", "quantity @ north": "2" });
   assert.deepEqual([after.Early?.uses, after.Family?.uses], ["Arena=2", "Arena=4; Pen\\; blue=1"]);
-  assert.equal((await importSuccessfully(world, edited)).changed, 0);
+  const again = "?answer=applied=yes";
+  assert.equal((await importSuccessfully(world, edited, again)).changed, 0);
   assert.match(
-    await importErrorMessage(world, edited.replace(",3,8,0,", ",3,6,0,")),
+    await importErrorMessage(world, edited.replace(",3,8,0,", ",3,6,0,"), again),
     /"north" was changed since/,
   );
   assert.match(
-    await importErrorMessage(world, edited.replace("customer=1", "customer=2")),
+    await importErrorMessage(world, edited.replace("customer=1", "customer=2"), again),
     /PATCH \/product-groups/,
   );
   assert.match(
-    await importErrorMessage(world, edited.replace(",60,,", ",60,5,")),
+    await importErrorMessage(world, edited.replace(",60,,", ",60,5,"), again),
     /"Family" has no stock of its own/,
   );
   assert.match(await importErrorMessage(world, file, "?location=north"), /each location has its own column/);

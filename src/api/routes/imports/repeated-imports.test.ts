@@ -15,6 +15,7 @@ import {
   type Item,
   importErrorMessage,
   importSuccessfully,
+  problemsWithDefaults,
   setStockQuery,
 } from "./import.test-support.ts";
 
@@ -224,9 +225,35 @@ for (const heading of ["quantity", "quantity @ north"])
     });
     assert.equal(body.error?.message, undefined);
     assert.equal((await world.post("/orders/1/cancel", { restock: false })).status, 200);
-    for (const changed of [1, 0]) assert.equal((await importSuccessfully(world, edited)).changed, changed);
+    assert.equal((await importSuccessfully(world, edited)).changed, 1);
+    assert.equal((await importSuccessfully(world, edited, "?answer=applied=yes")).changed, 0);
     assert.deepEqual(await describeImportedItems(world), ["Jug: 9 at 5"]);
   });
+
+test("an edited quantity that equals a delivery since the export is neither dropped nor added unasked", async (t) => {
+  const world = await startWorldForTest(t);
+  await importSuccessfully(world, "name,price,quantity\nJug,5,10");
+  const edited = (await exportItemsText(world)).replace(/^(Jug,.*?),10,/m, "$1,15,");
+  await importSuccessfully(world, "name,quantity\nJug,5", "?job=receive&delivery=Acme");
+  assert.partialDeepStrictEqual(await problemsWithDefaults(world, edited), [{ code: "repeated-edit" }]);
+  await importSuccessfully(world, edited, "?answer=applied=no");
+  assert.match(await importErrorMessage(world, edited, "?answer=applied=no"), /adjusted by 10/);
+  assert.equal((await allItems(world)).at(-1)?.quantity, 20);
+});
+
+test("an export of another market, or from before a restore, overwrites nothing unasked", async (t) => {
+  const [before, world] = [await startWorldForTest(t), await startWorldForTest(t)];
+  await importSuccessfully(before, "name,sku,price\nJug,J,5\nPot,P,6");
+  const file = (await exportItemsText(before)).replaceAll(/v1:\w+/g, "v1:other");
+  assert.equal((await importSuccessfully(world, file)).added, 2);
+  await importSuccessfully(world, "sku,price\nP,7");
+  const edited = file.replace(/^(Jug,.*?),5,/m, "$1,4,");
+  const prices = async () => (await allItems(world)).slice(-2).map(({ price }) => price);
+  assert.partialDeepStrictEqual(await problemsWithDefaults(world, edited), [{ code: "foreign-export" }]);
+  assert.deepEqual(await prices(), [5, 7]);
+  await importSuccessfully(world, edited, "?answer=export=all");
+  assert.deepEqual(await prices(), [4, 6]);
+});
 
 test("an item that was imported with its product id as its SKU gets its real SKU from a later file that has both columns", async (t) => {
   const world = await startWorldForTest(t);

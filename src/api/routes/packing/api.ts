@@ -36,7 +36,12 @@ import {
   timestamp,
 } from "../../http/schemas/replies.ts";
 import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
-import { fileRefusedError, fileWarningSchema, findingFields } from "../imports/finding-replies.ts";
+import {
+  choicesSchema,
+  fileRefusedError,
+  fileWarningSchema,
+  findingFields,
+} from "../imports/finding-replies.ts";
 import { columnParameter, importOptions, questionParameters } from "../imports/import-parameters.ts";
 import { ImportSlot } from "../imports/import-slot.ts";
 import { notImportedProblem } from "../imports/import-submission.ts";
@@ -109,7 +114,12 @@ const importReply = namedSchema(
       ),
       problems: describe(
         "The parcels that could not be recorded, each with its line in the file.",
-        array(reply({ line: integer, order: integer, problem: string }, findingFields)),
+        array(
+          reply(
+            { line: integer, order: integer, problem: string },
+            { choices: choicesSchema, ...findingFields },
+          ),
+        ),
       ),
       warnings: describe(
         "Warnings about contents of the imported file that Bazaar skipped.",

@@ -168,12 +168,15 @@ test("a parcel that was recorded without a tracking text gets it, if there is no
   for (const number of [1, 1, 2])
     await ok(`POST /orders/${number}/fulfillments`, { lines: [{ line: 0, quantity: 1 }] });
   const file = "order,tracking\n0,A1\n0,A2\n1,B1\n2,C1";
-  for (const query of ["?dryRun=true", ""])
-    assert.partialDeepStrictEqual(await send(file, query), {
+  assert.partialDeepStrictEqual(await send(file, "?dryRun=true"), {
+    shipped: 0,
+    problems: [{ line: 5, code: "further-parcel" }],
+  });
+  for (const query of ["&dryRun=true", ""])
+    assert.partialDeepStrictEqual(await send(file, `?answer=parcel-2=further${query}`), {
       tracked: 1,
       shipped: 1,
       problems: [{ line: 3 }, { line: 4 }],
-      warnings: [{ line: 5 }],
     });
   assert.partialDeepStrictEqual(await send(file), { tracked: 0, shipped: 0, unchanged: 2 });
   assert.deepEqual(await parcels(), ["A1", "? ?", "? C1", ""]);
@@ -342,4 +345,21 @@ test("an order number that a workbook shows with a prefix is read, and a trackin
   );
   assert.match(await error("order,tracking\nA-003,B1"), /is not an order number/);
   assert.deepEqual(await parcels(), ["", "", "A-081", ""]);
+});
+
+test("a label that may be a reprint ships no more of a partly shipped order, until the user says so", async (t) => {
+  const { send, parcels } = await shopWithOrders(t);
+  const table = (rows: string): string => `order,tracking,line,quantity,status\n${rows}`;
+  await send(table("0,A1,0,1\n1,B1,0,1"));
+  for (const rows of ["0,A2", "0,A2,,1", "0,A2,0,1", "0,A1\n0,A2", "0,A1,0,1,Void\n0,A2,0,1"])
+    assert.partialDeepStrictEqual(
+      await send(table(rows)),
+      { shipped: 0, problems: [{ order: 0, choices: [{ answer: "parcel-0=further" }] }] },
+      rows,
+    );
+  const { problems } = await send(table("0,A2\n1,B2\n2,C1"), "?answer=parcel-0=skip&answer=parcel-1=further");
+  assert.match(problems[0].problem, /left this row out.*Edit tracking/);
+  assert.deepEqual(await parcels(), ["A1", "B1 B2", "C1", ""]);
+  await send(table("0,A1,0,1\n0,A2,0,1"));
+  assert.equal((await parcels())[0], "A1 A2");
 });

@@ -229,7 +229,7 @@ test("a location's table with a corrected tracking text or quantity ships nothin
   assert.deepEqual(await shelves("Tea"), [5, 3]);
 });
 
-test("a location's next share may equal its last one, so its table ships with a warning", async (t) => {
+test("a location's next share may equal its last one, so its table asks before it ships", async (t) => {
   const { ok, upload, download, shelves } = await teaShop(t);
   await ok("PATCH /stocks/Tin", { location: "north", delta: 2 });
   await ok("POST /orders", { name: "Box", quantity: 2, from: ["north", "south"] });
@@ -238,14 +238,15 @@ test("a location's next share may equal its last one, so its table ships with a 
   await ok("POST /orders", { name: "Tin", quantity: 2 });
   await ok("POST /orders/1/fulfillments", { location: "north" });
   const table = await download(`${exportAt}south`);
-  const send = (text: string) => upload("/to-ship/import", withTracking(table, text));
+  const send = (text: string, query = "") => upload(`/to-ship/import${query}`, withTracking(table, text));
   assert.partialDeepStrictEqual(await send("T1"), { data: { shipped: 1 } });
   assert.equal(await download(`${exportAt}south`), table);
-  assert.match(JSON.stringify(await send("T2")), /"shipped":1,.*with these units and another tracking text/);
+  assert.match(JSON.stringify(await send("T2")), /"shipped":0,.*"further-parcel"/);
+  assert.partialDeepStrictEqual(await send("T2", "?answer=parcel-0=further"), { data: { shipped: 1 } });
   assert.deepEqual(await shelves("Tea"), [1, 0]);
 });
 
-test("a parcel without a text that has more than a row's units causes no warning", async (t) => {
+test("a parcel without a text that has more than a row's units raises no question", async (t) => {
   const { ok, upload } = await teaShop(t);
   await ok("POST /orders", bodyWithLines({ Tea: 2, Tin: 1 }));
   await ok("POST /orders/0/fulfillments", { lines: [0, 1].map((line) => ({ line, quantity: 1 })) });

@@ -240,13 +240,13 @@ export class Shelves {
     });
     for (const { number, parts, parcel } of chosen) this.#pack(number, parcel?.parts ?? parts);
     const table = [header, ...filled].join("\n");
-    await this.#import(table, chosen.length);
+    await this.#import(table, chosen);
     if (query) await this.#importCorrected(table.replaceAll(/,(T\d+),(?=,$)/gm, ",$1 corrected,"), query);
   }
 
   /**
    * A location's share has left, so its table with corrected tracking texts ships nothing more. If the location has since
-   * got another share of an order, the same rows may mean that share. They must not ship it without a warning.
+   * got another share of an order, the same rows may mean that share. They must not ship it unasked.
    */
   async #importCorrected(table: string, query: string): Promise<void> {
     const shares = (await this.#list(query)).filter(({ parcel }) => parcel).map(({ number }) => number);
@@ -254,10 +254,10 @@ export class Shelves {
     const byShare = Map.groupBy(rows, (row) => shares.find((each) => row.startsWith(`${each},`)));
     for (const [share, own] of byShare) {
       const part = [header, ...own].join("\n");
-      if (share === undefined) await this.#import(part, 0);
+      if (share === undefined) await this.#import(part, []);
       else if (part.includes(" corrected,")) {
         const reply = JSON.stringify(await this.#upload("/to-ship/import?dryRun=true", part));
-        assert.match(reply, /"shipped":0|a parcel with these units/);
+        assert.match(reply, /"shipped":0/);
       }
     }
   }
@@ -268,11 +268,11 @@ export class Shelves {
     const listed = await this.#list(location && `location=${encodeURIComponent(location)}`);
     // A location that only hands parts to another one packs nothing, so its row cannot mean a parcel.
     for (const { number } of listed.filter(({ parcel }) => location && !parcel))
-      await this.#import(`order,tracking,location\n${number},S1,${location}`, 0);
+      await this.#import(`order,tracking,location\n${number},S1,${location}`, []);
     const chosen = listed.filter(({ parcel }) => (parcel || !location) && this.#between(0, 1));
     const rows = chosen.map(({ number }) => `${number},T${this.#orders.get(number)?.parcels},${location}`);
     for (const { number, parts, parcel } of chosen) this.#pack(number, parcel?.parts ?? parts);
-    await this.#import(["order,tracking,location", ...rows].join("\n"), chosen.length);
+    await this.#import(["order,tracking,location", ...rows].join("\n"), chosen);
   }
 
   /** Sells a box from several shelves. Each shelf then gets all its parts, and still packs only what its list says. */
@@ -290,14 +290,16 @@ export class Shelves {
       }
       const listed = await this.#list(`location=${encodeURIComponent(location)}`);
       if (listed.some((order) => order.number === number && !order.parcel))
-        await this.#import(`order,tracking,location\n${number},S1,${location}`, 0);
+        await this.#import(`order,tracking,location\n${number},S1,${location}`, []);
     }
   }
 
-  /** Imports a table of parcels twice. Only the first import may ship. */
-  async #import(table: string, parcels: number): Promise<void> {
-    for (const shipped of [parcels, 0])
-      assert.partialDeepStrictEqual(await this.#upload("/to-ship/import", table), { data: { shipped } });
+  /** Imports a table of parcels twice. Only the first import may ship, and only the orders that were `packed`. */
+  async #import(table: string, packed: readonly Listed[]): Promise<void> {
+    const further = packed.filter(({ number }) => (this.#orders.get(number) as Order).parcels > 1);
+    const path = `/to-ship/import?${further.map(({ number }) => `answer=parcel-${number}=further`).join("&")}`;
+    for (const shipped of [packed.length, 0])
+      assert.partialDeepStrictEqual(await this.#upload(path, table), { data: { shipped } });
   }
 
   async #move(): Promise<void> {

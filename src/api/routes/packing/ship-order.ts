@@ -99,6 +99,7 @@ export async function shipOrder(
     // `allRowsByOrder` also has the rows of voided shipping labels, which `rows` lacks.
     tableTextsIncludingVoided: new Set(file.allRowsByOrder.get(order)?.map(({ tracking }) => tracking)),
   };
+  const { answer: answers = new Map() } = call.query;
   let progress = state && progressOf(state, pickList);
   // If a row has the number of one order line but names the item of another, all parcels of the order fail.
   const misnumberedRowError = state && (await findMisnumberedRow(reads, state.order, rows));
@@ -113,7 +114,7 @@ export async function shipOrder(
     let result: ParcelPlan | Refusal | Finding;
     if (progress === undefined) result = { reason: "order-not-found", order };
     else if (misnumberedRowError) result = misnumberedRowError;
-    else result = await shipParcel(call, file, { ...progress, ...trackingTexts, rows: parcelRows });
+    else result = await shipParcel(call, { ...progress, ...trackingTexts, answers, rows: parcelRows });
     const { fileLine } = parcelRows[0] as ParcelRow;
     if (result instanceof Finding) outcomes.push(result.at(fileLine));
     else if ("reason" in result && result.reason === "order-changed") {
@@ -138,12 +139,10 @@ export async function shipOrder(
 /** Plans one parcel and submits its command, except in a dry run. Returns the plan, or why the parcel has failed. */
 async function shipParcel(
   { context, http, query }: ImportCall,
-  file: ParcelFile,
   parcel: ImportedParcel,
 ): Promise<ParcelPlan | Refusal | Finding> {
   const plan = planParcel(parcel);
   if (plan instanceof Finding || "reason" in plan) return plan;
-  if (plan.warning) file.rowWarnings.add((parcel.rows[0] as ParcelRow).fileLine, plan.warning);
   if (query.dryRun) return plan;
   const command = { ...plan.command, ifRevision: revisionsOf(parcel.state).length };
   const by = actorForCommands(context, http);

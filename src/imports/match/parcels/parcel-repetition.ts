@@ -5,12 +5,12 @@ import { currentTracking } from "../../../market/changes/shown-order.ts";
 import { eventsOfKind, type PickedParts } from "../../../market/tables/order-events.ts";
 import { type Finding, finding } from "../../findings/finding.ts";
 import {
+  agreesWithStatedQuantity,
   hasUnitsOf,
   type ImportedParcel,
   locationNames,
   locationsNamedBy,
   locationsOf,
-  matchingUntrackedParcels,
   parcelsNotInTable,
   tookUnitsFromAll,
 } from "./recorded-parcels.ts";
@@ -89,14 +89,27 @@ function mayBeReprint(imported: ImportedParcel, parts: PickedParts, exceedsPickL
     .some((parcel) => new Set([...locationsOf(parcel), ...locationNames(parts)]).size > 1);
 }
 
-/** Warns if the order has a parcel with the same units, whose text the user may have meant to supply or correct. */
-export function furtherParcelWarning(imported: ImportedParcel): Finding | undefined {
-  const { state, rows, tableTexts } = imported;
-  const hasUntracked = matchingUntrackedParcels(imported).length > 0;
-  const texts = currentTracking(state);
-  const hasOtherText = parcelsNotInTable(state, tableTexts)
-    .filter((parcel) => texts.has(parcel.id) && rows.every((row) => hasUnitsOf(parcel, row)))
-    .some((parcel) => tookUnitsFromAll(parcel, locationsNamedBy(imported)));
-  if (!hasUntracked && !hasOtherText) return undefined;
-  return finding.furtherParcel`The row ships further units of an order that has ${hasUntracked ? "a parcel without a" : "a parcel with these units and another"} tracking text. If it means that parcel, enter the text on the order's page instead.`;
+const reprintAdvice = "For a new label, choose “Edit tracking” on the order's page.";
+const furtherParcelLabels = { further: "It is a further parcel", skip: "Leave it out" };
+
+/** Asks if the rows fit a recorded parcel as well as the unshipped units. The user may mean to supply or correct its text. */
+export function furtherParcelQuestion(imported: ImportedParcel): Finding | undefined {
+  const { state, rows, tableTexts, answers } = imported;
+  // A table that lists the units of both parcels has said that there are two.
+  const namesLines = rows.some((row) => row.lineAndQuantity);
+  const mayBeMeant = (namesLines ? parcelsNotInTable(state, tableTexts) : activeFulfillments(state))
+    .filter((parcel) => tookUnitsFromAll(parcel, locationsNamedBy(imported)))
+    .some((parcel) =>
+      namesLines
+        ? rows.length === parcel.lines.length && rows.every((row) => hasUnitsOf(parcel, row))
+        : agreesWithStatedQuantity(imported, parcel.lines),
+    );
+  const order = state.order.number;
+  const id = `parcel-${order}`;
+  if (!mayBeMeant || answers.get(id) === "further") return undefined;
+  if (answers.get(id) === "skip") return finding.parcelConflict`You have left this row out. ${reprintAdvice}`;
+  return finding.furtherParcel`Order ${{ order }} has a parcel that this row may mean, but the row would ship further units. ${reprintAdvice}`.asking(
+    id,
+    furtherParcelLabels,
+  );
 }

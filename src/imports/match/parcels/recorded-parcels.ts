@@ -11,6 +11,7 @@ import { sum } from "../../../market/money/allocation/line-shares.ts";
 import { eventsOfKind, type LineQuantities } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
+import type { Answers } from "../../findings/job.ts";
 import type { ParcelRow } from "../../interpret/parcels/parcel-row.ts";
 import { type ListedParts, partsOfRow } from "./pick-list.ts";
 
@@ -24,6 +25,7 @@ export interface ImportedParcel {
   /** The table's texts for this order, except those of labels that the table marks as voided. */
   readonly tableTexts: ReadonlySet<string>;
   readonly tableTextsIncludingVoided: ReadonlySet<string>;
+  readonly answers: Answers;
 }
 
 export type Parcel = ReturnType<typeof activeFulfillments>[number];
