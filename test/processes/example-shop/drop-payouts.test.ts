@@ -237,7 +237,7 @@ test("refunds are paid out once", async (t) => {
       const programs = [
         thisCheckout,
         needsRelease("1.0").skip ? thisCheckout : checkOutRelease(t, "1.0"),
-      ].map((checkout) => startManualProgram(part, checkout, drop.market.url, key.secret, standIn));
+      ].map((checkout) => startManualProgram(part, checkout, drop.market.url, key.secret, standIn, "0"));
       const say = async (number: number, outcome: string, amount = 0): Promise<void> => {
         const line = new RegExp(`^${number} { outcome: '${outcome}', amountMinor: ${amount}\\b`, "m");
         for (const program of programs) await program.prints(line);
