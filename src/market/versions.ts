@@ -143,6 +143,7 @@ export const surrendersSince = 15;
  * - An edit cannot make a sale period end before it begins.
  * - A tax can name the goods or the whole order. An included tax that names no part is in every untaxed price.
  * - Money outside the payment provider is recorded as movements with a method, and a new order can say how it was paid.
+ * - A refund cannot end more of a reversed one's debt than it pays.
  * - A return must name its location if its units may have left several.
  * - An order does not inherit a reference that a buyer gave to its hold.
  */

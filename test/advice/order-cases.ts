@@ -183,7 +183,7 @@ export const orderCases: Cases = {
   "already-reversed": async (a) => {
     await reverseRefund(a.world, Number(a.parameter), 1);
     await a.refused(/record a new refund/);
-    await a.order("refunds", { refundMinor: 5 });
+    await a.order("refunds", { refundMinor: 5, paidElsewhere: false });
   },
   "order-changed": async (a) => {
     await a.ok("PATCH /orders/:number", { metadata: { address: "2 New Street" } });

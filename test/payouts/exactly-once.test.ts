@@ -238,7 +238,7 @@ async function assertSurvivesRestore(
     if (nextOrder === staff.orders.length) return await assertSettles(market, staff).then(() => "restored");
     const transfers = staff.books.transfers.length;
     for (const number of staff.orders)
-      assert.equal((await market.payOut(number, staff.books.api())).outcome, "unknown");
+      assert.equal((await market.payOut(number, staff.books.api(), { record: false })).outcome, "unknown");
     assert.equal(staff.books.transfers.length, transfers);
     return "dropped";
   } finally {
@@ -359,7 +359,7 @@ test("a purchase of more than 200 orders has no figure, and is not paid out", as
   assert.equal((await market.payOut(0, staff.books.api())).outcome, "unknown");
 });
 
-test("the client previews refunds, lists debts, and passes on warnings", async (t) => {
+test("the client previews refunds, lists debts, and ends none by a smaller refund", async (t) => {
   const { market, reverse } = await start(t);
   await new Staff(market).sell("ann");
   await market.returnUnits(0, { lines });
@@ -379,5 +379,5 @@ test("the client previews refunds, lists debts, and passes on warnings", async (
   await reverse(1);
   assert.deepEqual(await debts(), [8_900]);
   const small = await market.refundOrder(0, { refundMinor: 500, dryRun: false });
-  assert.equal(small.kind === "refunded" && small.order.warnings?.length, 1);
+  assert.partialDeepStrictEqual(small, { kind: "refused", reason: "field-required" });
 });

@@ -10,6 +10,7 @@ import { currentMetadata, metadataOwner } from "../../market/changes/shown-order
 import { affectsNoItems, command } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { markOf, refundableAmount, refundSteps } from "../../market/money/order-amounts.ts";
+import { owedAmount } from "../../market/money/purchase.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { loadOrderState, recordEvent, type Transaction } from "../../market/state/transaction.ts";
 import { eventsOfKind, type OrderEvent, refundTarget } from "../../market/tables/order-events.ts";
@@ -118,6 +119,14 @@ const refundCommand = command({
       kind: "refund",
       refundMinor,
     });
+    // Without that field, a refund can count as the correction of a larger reversed one, and end its debt.
+    if (
+      mustSayHow &&
+      paidElsewhere === undefined &&
+      allocation &&
+      owedAmount(state) - (allocation.allocation.owedMinor ?? 0) > refundMinor
+    )
+      return { reason: "field-required", field: "paidElsewhere" } as const;
     const event = { kind: "order-refunded", order, refundMinor, ...details, ...allocation } as const;
     const isRest = available > 0 && refundMinor === available;
     return (

@@ -90,7 +90,7 @@ export const orderRefusals: Views["refusals"] & Required<Pick<Views["refusals"],
         adjustments:
           'The old order has a tax, so say what applies to the new goods. Send their taxes as "adjustments", or [] if they have none.',
         paidElsewhere:
-          'A reference does not say who pays this refund. Send "paidElsewhere": false if the payment provider is to pay it, or true if the buyer gets the money in another way.',
+          'This refund has a reference, or might replace a reversed refund, so say who pays it. Send "paidElsewhere": false if the payment provider is to pay it, or true if the buyer gets the money in another way.',
         location:
           'These goods were shipped from several locations, so say where the returned units are now. Send that as "location".',
       })[field],

@@ -138,7 +138,7 @@ test("a free line is in the breakdown of its own return, not in that of the last
 });
 
 test("after a return's refund and a mistyped correction are reversed, the next refund is still for the returned units", async (t) => {
-  const { refund, takeBack, reverse } = await shopWithOrder(t, bookAndPen);
+  const { refund, takeBack, reverse } = await shopWithOrder(t, bookAndPen, { rules: 15 });
   await takeBack(oneUnitOf(1));
   await reverse(1);
   await refund(4500);

@@ -179,18 +179,25 @@ async function checkHistory(shop: Shop, seed: number): Promise<readonly string[]
     if (own.some(({ line }) => line !== undefined)) checked.push("a return after a refund of its line");
   };
 
+  /** Records a refund, unless the market asks whether it replaces a larger reversed one. */
+  const refundUnlessAsked = async (body: object) => {
+    const { error } = await shop.send(`POST /orders/${number}/refunds?dryRun=true`, body);
+    const isAsked = error?.reason === "field-required" && refunds.some(({ reversedAt }) => reversedAt);
+    return isAsked ? undefined : await change("refunds", body);
+  };
+
   const refundLine = async (): Promise<void> => {
     const part = pick(lines);
     const [rest, fits] = [Math.min(left(), part.paid - givenBack(part)), isExact()];
     if (rest <= 0) return;
     const refundMinor = pick([rest, between(1, rest), between(1, rest)]);
-    const { refundId } = await change("refunds", { refundMinor, line: lines.indexOf(part) });
-    if (fits) lineOfRefund.set(refundId, part);
+    const refund = await refundUnlessAsked({ refundMinor, line: lines.indexOf(part) });
+    if (refund && fits) lineOfRefund.set(refund.refundId, part);
   };
 
   const refundAnything = async (): Promise<void> => {
     const target = pick([{}, {}, { of: "goods" }, { of: "shipping" }, { of: "fee" }, { line: 0 }]);
-    if (left() > 0) await change("refunds", { refundMinor: between(1, Math.min(left(), 1500)), ...target });
+    if (left() > 0) await refundUnlessAsked({ refundMinor: between(1, Math.min(left(), 1500)), ...target });
   };
 
   const reverse = async (): Promise<void> => {
@@ -200,7 +207,8 @@ async function checkHistory(shop: Shop, seed: number): Promise<readonly string[]
     await shop.reverse(refundId, number);
     await check();
     if (random() < 0.3) return;
-    const again = await change("refunds", { refundMinor, of, line });
+    const again = await refundUnlessAsked({ refundMinor, of, line });
+    if (again === undefined) return;
     assert.deepEqual(again.breakdown, breakdown, "the same refund again has another breakdown");
     const part = lineOfRefund.get(refundId);
     if (part) lineOfRefund.set(again.refundId, part);

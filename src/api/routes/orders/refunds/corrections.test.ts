@@ -17,8 +17,11 @@ interface Refund {
 
 const prices = { Cup: 1299, Box: 2777, Gift: 500 } as const;
 
-/** The last rules under which a reference alone marks a refund as paid elsewhere. Such refunds stay in the data. */
-const acceptingBareReferences = { rules: 15 };
+/**
+ * The last rules under which a reference alone marks a refund as paid elsewhere, and a smaller refund ends a reversed
+ * one's debt. Such refunds stay in the data.
+ */
+const inferringRules = { rules: 15 };
 
 /** Opens a shop, and returns the function that places an order in it. */
 async function openShop(t: TestContext, options = {}) {
@@ -56,7 +59,7 @@ async function forSeeds(check: (draws: ReturnType<typeof drawsOf>) => Promise<vo
 }
 
 test("once a line is back by default returns, its refunds and what is shown as owed add up to its payment", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, inferringRules);
   await forSeeds(async ({ between, pick }) => {
     let kept = between(1, 4);
     const [discount, tax] = [between(1, 600), between(1, 600)];
@@ -92,7 +95,7 @@ test("once a line is back by default returns, its refunds and what is shown as o
 });
 
 test("returns above their default never hide what a reversed refund has withheld", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, inferringRules);
   await forSeeds(async ({ between, pick }) => {
     let kept = between(1, 3);
     const paid = kept * prices.Cup;
@@ -130,7 +133,7 @@ test("an erasure leaves a chargeback marked as paid in the order, its history, t
 });
 
 test("a mistyped return that is reversed and refunded correctly leaves the breakdowns of a correct return", async (t) => {
-  const place = await openShop(t, acceptingBareReferences);
+  const place = await openShop(t, inferringRules);
   await forSeeds(async ({ between, pick }) => {
     const units = { Box: between(2, 4), Cup: between(1, 3), Gift: 2 };
     const adjustments = [
@@ -186,7 +189,7 @@ for (const [rules, last, owedMinor] of [
   });
 
 test("a restocking fee is never shown as owed, and neither is what a return has paid already", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, inferringRules);
   for (const [chosen, owedMinor] of [
     [199, 1000],
     [794, 505],
@@ -202,7 +205,7 @@ test("a restocking fee is never shown as owed, and neither is what a return has 
 });
 
 test("the corrections of two mistyped returns have the goods of their units, in any order", async (t) => {
-  const order = await (await openShop(t))({ Box: 3 }, [
+  const order = await (await openShop(t, inferringRules))({ Box: 3 }, [
     { kind: "discount", amountMinor: -583 },
     { kind: "tax", amountMinor: 542 },
   ]);
@@ -216,7 +219,7 @@ test("the corrections of two mistyped returns have the goods of their units, in 
 });
 
 test("a correction below the default has the tax of its own return, whatever was corrected before", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, inferringRules);
   await forSeeds(async ({ between }) => {
     const taxes = [0, 1].map((line) => ({
       kind: "tax",
@@ -241,7 +244,7 @@ test("a correction below the default has the tax of its own return, whatever was
 });
 
 test("a cancelled order shows as owed whatever reversals have left unrefunded", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, inferringRules);
   await forSeeds(async ({ between }) => {
     const order = await place({ Cup: 2 }, [shipping]);
     const chargeback = await order.refund(between(1, 2 * prices.Cup));
@@ -254,7 +257,7 @@ test("a cancelled order shows as owed whatever reversals have left unrefunded", 
 });
 
 test("a mistyped return that was corrected leaves the same debt as a correct one", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, inferringRules);
   await forSeeds(async ({ between }) => {
     const [goodwill, both] = [between(1, 900), [{ line: 0, quantity: 2 }]];
     const [chosen, typo] = [0, 0].map(() => 2 * prices.Cup - goodwill + between(0, 1) * between(1, 495)) as [
@@ -275,7 +278,7 @@ test("a mistyped return that was corrected leaves the same debt as a correct one
 });
 
 test("after its correction, a mistyped return leaves no trace in any later amount", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, inferringRules);
   await forSeeds(async ({ between, pick }) => {
     const taxes = [0, 1].map((line) => ({
       kind: "tax",
@@ -309,7 +312,7 @@ test("after its correction, a mistyped return leaves no trace in any later amoun
 });
 
 test("failed refunds of returns are owed as they were recorded, and paying that ends as if none had failed", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, inferringRules);
   await forSeeds(async ({ between, pick }) => {
     const [right, wrong] = [
       await place({ Cup: 3, Box: 3 }, [shipping]),
@@ -343,7 +346,7 @@ test("failed refunds of returns are owed as they were recorded, and paying that 
 });
 
 test("whatever a return refunds beyond its units pays an unpaid return, unless it is the shipping", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, inferringRules);
   await forSeeds(async ({ between, pick }) => {
     const hasShipping = pick([true, false]);
     const order = await place({ Cup: 3, Box: 2 }, hasShipping ? [shipping] : []);
@@ -367,7 +370,7 @@ test("whatever a return refunds beyond its units pays an unpaid return, unless i
 });
 
 test("reversing any refund and recording it again changes neither what is owed nor what later returns refund", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, inferringRules);
   await forSeeds(async ({ between, pick }) => {
     const order = await place({ Cup: 3, Box: 3 }, [{ ...shipping, amountMinor: 5000 }]);
     const amounts = async () => {
@@ -391,7 +394,7 @@ test("reversing any refund and recording it again changes neither what is owed n
 });
 
 test("a reversed refund leaves as owed what the line's return would have refunded without it", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, inferringRules);
   await forSeeds(async ({ between }) => {
     const units = { Cup: between(2, 4), Box: 1 };
     const [right, wrong] = [await place(units), await place(units)];
@@ -405,7 +408,7 @@ test("a reversed refund leaves as owed what the line's return would have refunde
 });
 
 test("a chargeback lowers the debt for a failed return only by its amount, and only until it is reversed", async (t) => {
-  const place = await openShop(t, acceptingBareReferences);
+  const place = await openShop(t, inferringRules);
   await forSeeds(async ({ between }) => {
     const order = await place({ Cup: 2, Box: 1 }, [shipping]);
     await order.reverse(await order.takeBack(one));
@@ -416,7 +419,7 @@ test("a chargeback lowers the debt for a failed return only by its amount, and o
 });
 
 test("a failed return of two lines is repaid with its own taxes, whichever of its lines the refund names", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, inferringRules);
   for (const line of [0, 1]) {
     const taxes = [0, 1].map((i) => ({ kind: "tax", label: `T${i}`, amountMinor: 200, line: i }));
     const order = await place({ Cup: 2, Box: 1 }, taxes);
@@ -431,7 +434,7 @@ test("a failed return of two lines is repaid with its own taxes, whichever of it
 });
 
 test("a failed return of two lines can be corrected to another amount under one of its lines", async (t) => {
-  const order = await (await openShop(t))({ Cup: 2, Box: 1 }, [shipping]);
+  const order = await (await openShop(t, inferringRules))({ Cup: 2, Box: 1 }, [shipping]);
   const [both, single] = [
     await order.takeBack([...one, { line: 1, quantity: 1 }]),
     await order.takeBack(one),
@@ -442,7 +445,7 @@ test("a failed return of two lines can be corrected to another amount under one 
 });
 
 test("a return that was paid in installments attracts no later correction", async (t) => {
-  const order = await (await openShop(t, acceptingBareReferences))({ Cup: 3 });
+  const order = await (await openShop(t, inferringRules))({ Cup: 3 });
   await order.reverse(await order.takeBack(one));
   for (const amount of [299, 1000]) await order.refund(amount, { reference: "transfer" });
   await order.reverse(await order.takeBack([{ line: 0, quantity: 2 }]));
@@ -462,7 +465,7 @@ test("a return under rules 10 that paid for a reversed one leaves the last unit 
 });
 
 test("paying what is owed for a return clears it, even if a reversed refund had that amount", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, inferringRules);
   await forSeeds(async ({ between, pick }) => {
     const order = await place({ Cup: 3, Box: 1 }, [shipping]);
     const target = pick([{}, { line: 0 }]);

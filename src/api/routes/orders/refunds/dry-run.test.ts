@@ -121,8 +121,8 @@ test("a dry run reads again if a parcel is undone after it has read the items", 
   assert.equal((await ok(`POST ${order}/cancel?dryRun=true`)).status, "cancelled");
 });
 
-test("debts from rules 11 are listed until they are closed, and a reply warns if it closes more than it pays", async (t) => {
-  const { upgrade, ok, reverse, buy } = await openShop(t, { replayedRules: 11 });
+test("debts from rules 11 are listed until they are closed, and a refund no longer closes more than it pays", async (t) => {
+  const { upgrade, ok, refused, reverse, buy } = await openShop(t, { replayedRules: 11 });
   for (let i = 0; i < 5; i++) {
     await ok(`POST ${await buy()}/return`, oneOf(1));
     await reverse(1, i);
@@ -137,11 +137,8 @@ test("debts from rules 11 are listed until they are closed, and a reply warns if
       ({ number }: { number: number }) => number,
     );
   assert.deepEqual(await listed(), [4, 3, 2, 1]);
-  for (const query of ["?dryRun=true", "", ""])
-    assert.match(
-      `${await warnings(`POST /orders/1/refunds${query}`, { refundMinor: 500 }, { "idempotency-key": "one-refund" })}`,
-      dropped,
-    );
+  for (const query of ["?dryRun=true", ""])
+    await refused("field-required", `POST /orders/1/refunds${query}`, { refundMinor: 500 });
   assert.equal(await warnings("POST /orders/2/refunds", { refundMinor: 1_070 }), undefined);
   assert.equal(
     await warnings("POST /orders/3/refunds", { refundMinor: 500, paidElsewhere: false }),
@@ -151,5 +148,5 @@ test("debts from rules 11 are listed until they are closed, and a reply warns if
     await warnings("POST /orders/4/refunds/correct", { refundId: 1, refundMinor: 500 }),
     undefined,
   );
-  assert.deepEqual(await listed(), [3]);
+  assert.deepEqual(await listed(), [3, 1]);
 });

@@ -169,8 +169,12 @@ export class Sale {
     if (kind === "refund") {
       if (!refundMinor) return undefined;
       const target = action.part !== "order" && this.#target(action);
-      const mustSayHow = reference !== undefined && this.world.market.rules.version >= safeDefaultsSince;
-      const mark = { paidElsewhere: paidElsewhere ?? (mustSayHow || undefined), reference };
+      const isAmbiguous = reference !== undefined || this.owed > refundMinor;
+      const mustSayHow = isAmbiguous && this.world.market.rules.version >= safeDefaultsSince;
+      const mark = {
+        paidElsewhere: paidElsewhere ?? (mustSayHow ? reference !== undefined : undefined),
+        reference,
+      };
       const [refund] = await this.#change("refunds", { refundMinor, ...target, ...mark });
       return this.#note(kind, refund, paidElsewhere ?? reference !== undefined, refundMinor);
     }
