@@ -598,7 +598,7 @@ export interface components {
             readonly endedAt?: string;
             /** @description True if Bazaar made the hold to offer units to a customer on a waiting list. */
             readonly offer?: boolean;
-            /** @description True if the hold became an order when you confirmed it with both `ifExpired` and a payment's id as `reference`. Bazaar then knows which payment paid for the order, and can detect a second payment for the same hold (docs/build/payments.md). */
+            /** @description True if the hold became an order when you confirmed it with both `ifExpired` and a payment's id as `reference`, or when an exchange took it. Bazaar then knows which payment paid for the order, and can detect a second payment for the same hold (docs/build/payments.md). */
             readonly settled?: boolean;
             /** @description True if you must refund the hold's payment, because it arrived after the hold had ended and the units could no longer be bought. */
             readonly refundDue?: boolean;

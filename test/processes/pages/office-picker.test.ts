@@ -192,6 +192,33 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     },
   );
 
+  await t.test(
+    "a refusal offers the box with which an admin passes a queue, or links a sold item",
+    async () => {
+      await open("/orders");
+      await click("Create order");
+      await box("Items").fill("Cap 2");
+      await matches.first().click();
+      await box("Paid").selectOption("unpaid");
+      const submit = async (): Promise<void> => {
+        await click("Review", dialog);
+        await click("Create order", dialog);
+      };
+      await submit();
+      await dialog.getByLabel("Sell ahead of the sale's queue").check();
+      await submit();
+      await told("is placed");
+      await open(`/items/${(await api("GET", "items/Cap 2")).id}`);
+      await click("Edit");
+      await box("Uses other items").fill("Cap 99");
+      await matches.first().click();
+      await click("Save", dialog);
+      await dialog.getByLabel("allows for the earlier sales").check();
+      await click("Save", dialog);
+      await told("is saved");
+    },
+  );
+
   await t.test("with named warehouses, no form preselects an empty location", async () => {
     for (const name of ["north", "south"]) await api("POST", "locations", { name });
     const preselected = async (button: string): Promise<readonly string[]> => {

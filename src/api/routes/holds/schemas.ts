@@ -228,7 +228,7 @@ export const holdReply = namedSchema(
         boolean,
       ),
       settled: describe(
-        "True if the hold became an order when you confirmed it with both `ifExpired` and a payment's id as `reference`. Bazaar then knows which payment paid for the order, and can detect a second payment for the same hold (docs/build/payments.md).",
+        "True if the hold became an order when you confirmed it with both `ifExpired` and a payment's id as `reference`, or when an exchange took it. Bazaar then knows which payment paid for the order, and can detect a second payment for the same hold (docs/build/payments.md).",
         boolean,
       ),
       refundDue: describe(
