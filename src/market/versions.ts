@@ -135,6 +135,7 @@ export const surrendersSince = 15;
  * - A parcel can name the older orders that its pick list leaves units for.
  * - A confirmation keeps its payment, and one with a wrong grand total can be corrected.
  * - A payment is never answered with an order that another payment may have bought.
+ * - A restore holds every sale's queue for the longest time that a buyer may have been told to pause.
  * - An administrator skips a sale's queue only on request.
  * - An item with earlier sales begins to use another item's stock only if the caller insists.
  * - A refund with a reference must say how it is paid, and the exchange of a taxed order must have adjustments.

@@ -344,7 +344,7 @@ export const waitingRoom = (unitsAwaited: WaitingListDemand) =>
         .map(({ name, state }) => ({
           ...(state === "paused" && { severity: "notice" as const }),
           title: `The sale ${name} is paused`,
-          meaning: `${state === "suspended" ? "A restore has paused it, and lets no queue move in its first ten minutes. " : ""}No further buyers are admitted.`,
+          meaning: `${state === "suspended" ? "A restore has paused it, and may hold its queue for the market's first ten minutes. " : ""}No further buyers are admitted.`,
           advice: `Run ${quoteCommand("sale", `resume ${quoteForShell(name)}`)}, or ${quoteCommand("sale", `end ${quoteForShell(name)}`)}.`,
         })),
   }) as const satisfies Feature;

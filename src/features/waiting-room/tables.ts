@@ -19,7 +19,7 @@ import { type Item, itemWithId, type Market, rowsOf, tableIndexOf } from "../../
 import { type TableIndex, table } from "../../market/tables/table.ts";
 import { commandPosition, existingItemId, hash, itemName, text } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
-import { correctionsSince, salesSince } from "../../market/versions.ts";
+import { safeDefaultsSince, salesSince } from "../../market/versions.ts";
 import { linkRules } from "../items/link-edit.ts";
 
 export const saleLimits = {
@@ -240,11 +240,12 @@ export const salesTable = table({
     ...(sale.state === "running" && { state: rules < minRulesForSuspendedState ? "paused" : "suspended" }),
     // A barrier is a promise to queued buyers that they will not be admitted before a certain tick. Promises made after
     // the backup are lost, but buyers may still rely on them, even if the crowd came only after the backup. So admit
-    // nobody for the longest time that can be promised.
-    ...(sale.state !== "ended" &&
-      rules >= correctionsSince && {
-        barriers: [{ rank: 0, until: asTicks(ticks + saleLimits.barrierTicks) }],
-      }),
+    // nobody for the longest time that can be promised. Older rules do that only if the backup has a barrier.
+    ...((rules >= safeDefaultsSince
+      ? sale.state !== "ended"
+      : sale.barriers?.some(({ until }) => until > ticks)) && {
+      barriers: [{ rank: 0, until: asTicks(ticks + saleLimits.barrierTicks) }],
+    }),
   }),
 });
 

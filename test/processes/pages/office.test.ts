@@ -190,9 +190,10 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
       lines,
       customer: htmlInjectionText,
       reference: "pay-1",
+      skipQueue: true,
     });
     for (const customer of ["bob", "cleo"])
-      await api("POST", "orders", { sku: "R-42", quantity: 1, customer });
+      await api("POST", "orders", { sku: "R-42", quantity: 1, customer, skipQueue: true });
     await show("Orders");
     await row(/cleo/).waitFor();
     await page.getByLabel("Customer").fill(htmlInjectionText);
@@ -283,7 +284,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
     async () => {
       await api("PATCH", "shoes/1", { delta: 1_100 });
       const placed = await api("POST", "orders/batch", {
-        orders: Array(1_100).fill({ sku: "R-41", quantity: 1 }),
+        orders: Array(1_100).fill({ sku: "R-41", quantity: 1, skipQueue: true }),
       });
       await page.goto(`${market.url}/office#/items/1`);
       await row(new RegExp(`^Ordered #${placed.at(-1).data.number}`)).waitFor();

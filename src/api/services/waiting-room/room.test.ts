@@ -297,6 +297,14 @@ test("a sale never admits a buyer before the earliest admission time announced f
     const restored = salesTable.restored?.(saved ?? assert.fail(), marketState(market).counters, startTimeMs);
     assert.deepEqual(restored?.barriers, [{ rank: 0, until: market.ticks + 600 }]);
   }
+  // A restore under older rules must give the same state as it did in its release.
+  const olderCounters = { ...marketState(market).counters, rules: 15 };
+  assert.deepEqual(
+    [beforeTheCrowd, findSale(market, "drop")].map(
+      (saved) => salesTable.restored?.(saved ?? assert.fail(), olderCounters, startTimeMs).barriers,
+    ),
+    [undefined, [{ rank: 0, until: market.ticks + 600 }]],
+  );
 });
 
 test("once a sale is sold out, the leader marks it as having no queue, without waiting for reports from the front-ends", () => {
