@@ -30,6 +30,8 @@ export const payOut = (market: BazaarClient, number: number): Promise<Payout> =>
 export const runPayouts = (market: BazaarClient): Promise<never> =>
   market.runPayouts(loggingProvider(market), {
     position,
+    // This shop has paid out since its first order, so every recorded refund is its own to make.
+    start: 0,
     onPayout(number, { outcome, reason }) {
       // An unpaid or pending difference is ordinary. Like a shortfall it is listed for staff, but raises no alert.
       if (outcome === "unknown" && reason !== "underpaid")
