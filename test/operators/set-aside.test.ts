@@ -3,20 +3,51 @@ import assert from "node:assert/strict";
 import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { present } from "../../src/lib/assert.ts";
-import { longTest } from "../../src/lib/depth.test-support.ts";
+import { fullTest, longTest } from "../../src/lib/depth.test-support.ts";
 import {
   currentDataDirectory,
   refuseIfSetAside,
   unusedDirectory,
   writeSuccessor,
 } from "../../src/processes/supervisor/data-directory/successor.ts";
-import type { Choice } from "../../src/recovery/plan/choices.ts";
 import { lockDirectory } from "../../src/storage/sqlite/file/directory-lock.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
 import { runRecover } from "./commands.ts";
-import { OperatorWorld } from "./world.ts";
+import { type DataDirectory, OperatorWorld } from "./world.ts";
 
 const recursive = { recursive: true };
+
+/** Keeps the `moved` market running, without a sale, until the choice has been refused. */
+async function assertRefusedBeside(
+  world: OperatorWorld,
+  moved: DataDirectory,
+  choosing: Promise<unknown>,
+): Promise<void> {
+  let hasEnded = false;
+  const chosen = choosing.finally(() => {
+    hasEnded = true;
+  });
+  const keepRunning = async (): Promise<void> => {
+    while (!hasEnded) await world.run(moved, ["idle", "archive"]);
+  };
+  await Promise.all([assert.rejects(chosen, /stays set aside, because a running market/), keepRunning()]);
+}
+
+fullTest("old data is not restored again beside a moved market that runs but has not sold yet", async (t) => {
+  const world = new OperatorWorld(temporaryDirectory(t));
+  const shop = world.addEmptyDirectory();
+  await world.run(shop, ["sold", "archive"]);
+  const untilMs = world.folders[0]?.moments.at(-1);
+  await world.run(shop, ["idle", "archive"]);
+  const restore = async (quietSeconds: number): Promise<string | undefined> => {
+    const { choices, choose } = await runRecover(shop.path, world.archive, { untilMs });
+    return await choose(present(choices[0], "a restore"), quietSeconds);
+  };
+  const moved = { ...shop, path: join(temporaryDirectory(t), "moved") };
+  renameSync(present(await restore(0), "the restored directory"), moved.path);
+  await world.run(moved, ["idle", "archive"]);
+  await assertRefusedBeside(world, moved, restore(600));
+});
 
 longTest("a recovery sets the old market aside", async (t) => {
   const world = new OperatorWorld(temporaryDirectory(t));
@@ -91,23 +122,13 @@ longTest("a recovery sets the old market aside", async (t) => {
   await t.test("the old market does not come back while a moved one writes to the archive", async () => {
     const moved = { ...shop, path: join(temporaryDirectory(t), "moved") };
     renameSync(currentDataDirectory(data), moved.path);
-    const parent = present(world.folders[0], "the first market's folder");
-    // Before its first sale, the moved market has nothing that the old one lacks.
-    for (const step of ["idle", "sold"] as const) {
-      await world.run(moved, [step, "archive"]);
-      const { choices, choose } = await runRecover(data, world.archive);
-      const isWanted = ({ action, source }: Choice): boolean =>
-        step === "sold" ? action === "continue" : source === parent.path;
-      const choice = present(choices.find(isWanted), "a choice");
-      let hasEnded = false;
-      const chosen = choose(choice, 600).finally(() => {
-        hasEnded = true;
-      });
-      const keepRunning = async (): Promise<void> => {
-        while (!hasEnded) await world.run(moved, ["idle", "archive"]);
-      };
-      await Promise.all([assert.rejects(chosen, /stays set aside, because a running market/), keepRunning()]);
-      assert.throws(() => currentDataDirectory(data), /aside, but/);
-    }
+    await world.run(moved, ["sold", "archive"]);
+    const { choices, choose } = await runRecover(data, world.archive);
+    const choice = present(
+      choices.find(({ action }) => action === "continue"),
+      "continue",
+    );
+    await assertRefusedBeside(world, moved, choose(choice, 600));
+    assert.throws(() => currentDataDirectory(data), /aside, but/);
   });
 });
