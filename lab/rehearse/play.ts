@@ -7,28 +7,23 @@ import type { Order, Sale } from "../../src/client/types.ts";
 import type { Market } from "../harness/market.ts";
 import { ClientGroup } from "../shopper/client-group.ts";
 import { type BuyerContext, createBuyer } from "./buyer.ts";
-import { type BuyerApi, refusalFailure } from "./buyer-api.ts";
+import { refusalFailure } from "./buyer-api.ts";
 import { greedyTricks } from "./greedy-tricks.ts";
 import { fetchItemsWithComponents } from "./operator.ts";
 import { type RehearsalOptions, secondsBeforeOpening } from "./options.ts";
 import type { BuyerRole } from "./roles.ts";
-import type { Shop } from "./shop.ts";
 import { Tally } from "./tally.ts";
 
-export interface SaleRehearsalContext {
+export interface SaleRehearsalContext
+  extends Pick<BuyerContext, "api" | "key" | "shop" | "items" | "wantsMax"> {
   readonly market: Market;
   /** A client with the operator's credentials. */
   readonly client: BazaarClient;
-  readonly api: BuyerApi;
-  readonly key: string;
-  readonly shop: Shop;
   readonly options: RehearsalOptions;
   readonly roles: readonly BuyerRole[];
   readonly sale: Sale;
-  readonly items: readonly string[];
   /** The number of units that are available when the sale is created. */
   readonly units: number;
-  readonly wantsMax: number;
   readonly readOrders: () => Promise<readonly Order[]>;
   readonly say: (line: string) => void;
 }

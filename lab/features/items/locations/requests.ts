@@ -2,6 +2,8 @@
  * Builds the simulated clients' requests about bundles, variants and locations. For each, it defines the HTTP request,
  * its record in the history, and how to parse the reply.
  */
+
+import type { components } from "../../../../src/client/api.generated.ts";
 import { assert } from "../../../../src/lib/assert.ts";
 import type { Operation } from "../../../check/history.ts";
 import type {
@@ -32,33 +34,8 @@ export interface RequestTarget {
   readonly line?: number;
 }
 
-type SourceLocations = readonly { readonly location: string; readonly quantity: number }[];
-type BundleComponents = readonly {
-  readonly name: string;
-  readonly units: number;
-  readonly from?: SourceLocations;
-}[];
-
-/** The union of the fields that this file reads from replies about orders, holds and items. */
-interface ReplyData {
-  readonly id: string;
-  readonly name: string;
-  readonly number: number;
-  readonly status: string;
-  readonly version: number;
-  readonly released: number;
-  readonly totalMinor: number;
-  readonly priceMinor: number;
-  readonly quantity: number;
-  readonly held: number;
-  readonly unitsSold: number;
-  readonly lines: readonly ReplyData[];
-  readonly ownQuantity?: number;
-  readonly product?: string;
-  readonly from?: SourceLocations;
-  readonly uses?: BundleComponents;
-  readonly locations?: readonly Pick<ReplyData, "name" | "quantity" | "held">[];
-}
+type Api = components["schemas"];
+type ItemWithFigures = Api["Item"] & { readonly unitsSold: number };
 
 const namedLines = (lines: RequestOf<"order">["lines"]): readonly object[] =>
   lines.map(({ item: name, quantity }) => ({ name, quantity }));
@@ -131,7 +108,7 @@ function buildReadUrl(clients: Clients, read: BundleOrLocationRead): string {
   }
 }
 
-function parseLines({ lines, totalMinor }: ReplyData): readonly Line[] {
+function parseLines({ lines, totalMinor }: Api["Hold"]): readonly Line[] {
   const total = sum(lines.map(({ quantity, priceMinor }) => quantity * priceMinor));
   assert(total === totalMinor, () => `lines that cost ${total} have a total of ${totalMinor}`);
   return lines.map(({ name: item, quantity, priceMinor, from, uses = [] }) => {
@@ -146,7 +123,7 @@ function parseLines({ lines, totalMinor }: ReplyData): readonly Line[] {
   });
 }
 
-function parseItemWithLinks(data: ReplyData): ObservedLinkedItem {
+function parseItemWithLinks(data: ItemWithFigures): ObservedLinkedItem {
   const { name: item, priceMinor, product, uses, quantity, held, unitsSold } = data;
   const own = uses === undefined ? quantity : (data.ownQuantity ?? 0);
   const { locations = [{ name: "default", quantity: own, held }] } = data;
@@ -162,7 +139,8 @@ function parseItemWithLinks(data: ReplyData): ObservedLinkedItem {
 }
 
 function parseAnswer({ kind }: LinkedRequest, body: unknown): LinkedAnswer {
-  const data = body as ReplyData;
+  // An order has the lines and the total of a hold.
+  const data = body as Api["Hold"];
   switch (kind) {
     case "order":
     case "confirm":
@@ -175,21 +153,21 @@ function parseAnswer({ kind }: LinkedRequest, body: unknown): LinkedAnswer {
       return { hold, state, ...(state === "active" && { version, lines: parseLines(data) }) };
     }
     case "release-many":
-      return { holds: data.released };
+      return { holds: (body as { readonly released: number }).released };
     case "read-holds":
-      return { holds: (body as readonly ReplyData[]).length };
+      return { holds: (body as readonly unknown[]).length };
     case "restock":
     case "edit":
     case "read":
     case "read-product":
-      return { items: ([body].flat() as readonly ReplyData[]).map(parseItemWithLinks) };
+      return { items: ([body].flat() as readonly ItemWithFigures[]).map(parseItemWithLinks) };
     default:
       return {};
   }
 }
 
 function parseRefusal(error: unknown): LinkedAnswer {
-  const { product, ...others } = error as ReplyData;
+  const { product, ...others } = error as { readonly product?: string };
   const facts = Object.entries({ ...others, ...(product !== undefined && { name: product }) });
   return Object.fromEntries(
     facts.filter(([fact]) => ["reason", "name", "available", "held", "version"].includes(fact)),
@@ -225,7 +203,7 @@ export async function sendWriteUntilAnswered(
     told(data) {
       const answer = parseAnswer(request, data);
       const isOrder = request.kind === "order" || request.kind === "confirm";
-      const order = isOrder && { number: (data as ReplyData).number, lines: withoutPrices(answer.lines) };
+      const order = isOrder && { number: (data as Api["Order"]).number, lines: withoutPrices(answer.lines) };
       return { ...order, linked: { request, answer } };
     },
     refused: (error) => ({ linked: { request, answer: parseRefusal(error) } }),
