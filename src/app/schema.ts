@@ -23,8 +23,7 @@ import type {
 } from "../market/state/reply.ts";
 import type { MarketState } from "../market/state/state.ts";
 import type { StoredRows } from "../market/state/stored-rows.ts";
-import type { RequestId } from "../market/values/request-id.ts";
-import { requestIdText } from "../market/values/request-id.ts";
+import { type RequestId, requestIdText } from "../market/values/request-id.ts";
 import { safeDefaultsSince } from "../market/versions.ts";
 import { features } from "./features.ts";
 import { policies } from "./policies.ts";

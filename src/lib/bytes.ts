@@ -6,8 +6,7 @@
  * This file must not import Node modules, because the pure layers use it.
  */
 
-import type { Hash128 } from "./hash128.ts";
-import { hash128 } from "./hash128.ts";
+import { type Hash128, hash128 } from "./hash128.ts";
 
 /** Strings up to this length are decoded by hand. For longer ones, `TextDecoder` is faster. */
 const shortTextBytesMax = 48;

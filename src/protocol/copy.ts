@@ -10,11 +10,9 @@
  */
 
 import { DecodeError } from "../lib/bytes.ts";
-import type { Codec } from "../lib/codec.ts";
-import { boolean, bytes, record, varint } from "../lib/codec.ts";
+import { boolean, bytes, type Codec, record, varint } from "../lib/codec.ts";
 import { type FailureCode, failures } from "../lib/failure.ts";
-import type { MessageOf } from "../lib/net/frame.ts";
-import { frame } from "../lib/net/frame.ts";
+import { frame, type MessageOf } from "../lib/net/frame.ts";
 import type { LogIndex, Term } from "../lib/units.ts";
 
 const failureCode: Codec<FailureCode> = {

@@ -9,8 +9,7 @@
  * A follower may delay applying entries unless a read is waiting for them (processes/replica/apply-pace.ts). So a
  * catalog reports the log position that its reads wait for.
  */
-import type { CodecValue } from "../lib/codec.ts";
-import { boolean, bytes, optionalAtEnd, record, varint } from "../lib/codec.ts";
+import { boolean, bytes, type CodecValue, optionalAtEnd, record, varint } from "../lib/codec.ts";
 import { frame } from "../lib/net/frame.ts";
 import type { LogIndex, Position } from "../lib/units.ts";
 

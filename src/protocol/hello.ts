@@ -4,8 +4,7 @@
  */
 
 import { type ByteReader, DecodeError } from "../lib/bytes.ts";
-import type { Codec } from "../lib/codec.ts";
-import { checked, record, string, varint } from "../lib/codec.ts";
+import { type Codec, checked, record, string, varint } from "../lib/codec.ts";
 import type { OutgoingFrame } from "../lib/net/frame.ts";
 
 const wireVersion = 3;

@@ -11,8 +11,7 @@
  * A front-end can give its acknowledgement in advance, by sending a `claim` that lists the items that it is about to
  * order.
  */
-import type { Codec, CodecValue } from "../lib/codec.ts";
-import { choice, listUntilEnd, record, string, varint } from "../lib/codec.ts";
+import { type Codec, type CodecValue, choice, listUntilEnd, record, string, varint } from "../lib/codec.ts";
 import { frame } from "../lib/net/frame.ts";
 import type { ItemId, LogIndex, Position, Term } from "../lib/units.ts";
 

@@ -8,8 +8,7 @@ import type { Codec, CodecValue } from "../lib/codec.ts";
 import { boolean, bytes, choice, listUntilEnd, optionalAtEnd, record, varint } from "../lib/codec.ts";
 import { type FailureCode, failures } from "../lib/failure.ts";
 import { frame } from "../lib/net/frame.ts";
-import type { Term } from "../lib/units.ts";
-import { type Position, position, type ReplicaId, replicaId } from "../lib/units.ts";
+import { type Position, position, type ReplicaId, replicaId, type Term } from "../lib/units.ts";
 import { appliedChange, awaitedPosition, awaitedPositionRequest, feedItems, followRequest } from "./feed.ts";
 import {
   acknowledgement,

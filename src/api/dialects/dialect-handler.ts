@@ -7,8 +7,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Renderer } from "../../market/changes/renderer.ts";
 import type { CacheableRead } from "../http/reads/item-read.ts";
-import type { Gate } from "../http/request/caller.ts";
-import { allowScopesOrOpenMarket } from "../http/request/caller.ts";
+import { allowScopesOrOpenMarket, type Gate } from "../http/request/caller.ts";
 import {
   authorizeRequest,
   type HttpServices,

@@ -1,8 +1,7 @@
 /** Lets a route that lists a table page by page also export all of it, with `format=csv` or `format=jsonl`. */
 
 import { exportMediaTypes, type TableTextGenerator } from "./exports/export-table.ts";
-import type { AccessRule } from "./request/caller.ts";
-import { allowOperators } from "./request/caller.ts";
+import { type AccessRule, allowOperators } from "./request/caller.ts";
 import { rejectRequest, respondProblem } from "./request/http-context.ts";
 import { malformed, type Problem } from "./request/problem.ts";
 import { type Route, replySchemasByMediaType } from "./route.ts";

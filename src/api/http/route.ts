@@ -4,8 +4,7 @@
  */
 
 import * as v from "valibot";
-import type { Command, Refusal } from "../../app/schema.ts";
-import { type IdentifiedCommand, requiredRules } from "../../app/schema.ts";
+import { type Command, type IdentifiedCommand, type Refusal, requiredRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import type { Actor } from "../../market/changes/actor.ts";
 import { strangerActor } from "../../market/changes/stranger.ts";

@@ -4,15 +4,13 @@ import { schema } from "../../app/schema.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { dialectNames } from "../../protocol/dialects.ts";
 import type { Dialect } from "../dialects/dialect.ts";
-import type { FeatureApi } from "../http/feature-api.ts";
-import { collectErrorKinds } from "../http/feature-api.ts";
+import { collectErrorKinds, type FeatureApi } from "../http/feature-api.ts";
 import type { AccessRule } from "../http/request/caller.ts";
 import type { ErrorKind, Reason } from "../http/request/problem.ts";
 import { requestIdPattern } from "../http/request/request-id.ts";
 import { type Route, replySchemasByMediaType } from "../http/route.ts";
 import { actorReply, movementReply } from "../http/schemas/actor-reply.ts";
-import type { Entries, Fields, Reader } from "../http/schemas/reader.ts";
-import { describe, optional } from "../http/schemas/reader.ts";
+import { describe, type Entries, type Fields, optional, type Reader } from "../http/schemas/reader.ts";
 import {
   array,
   integer,

@@ -6,8 +6,7 @@ import { askStatus, watchSupervisor } from "../../processes/supervisor/control/c
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { inTerm } from "../../protocol/process-events.ts";
 import { requestTopic } from "../../protocol/request-events.ts";
-import type { TimelineEvent } from "../../protocol/timeline.ts";
-import { watchTopics } from "../../protocol/timeline.ts";
+import { type TimelineEvent, watchTopics } from "../../protocol/timeline.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { commitProgressFromStatus, EventSorter, EventSummarizer } from "../output/event-summary.ts";
 import { eventLine, eventTopic, useColours } from "../output/event-text.ts";

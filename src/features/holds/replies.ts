@@ -1,8 +1,7 @@
 /** The replies, refusals and change-feed records of the hold commands. */
 
 import { optional, varint } from "../../lib/codec.ts";
-import type { Hash128 } from "../../lib/hash128.ts";
-import { formatHash } from "../../lib/hash128.ts";
+import { formatHash, type Hash128 } from "../../lib/hash128.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { type AnyChange, type ChangeKind, change } from "../../market/changes/change.ts";
 import { basketForApi } from "../../market/changes/order-for-api.ts";
@@ -13,8 +12,7 @@ import { quantityRefusalFields } from "../../market/stock/stock-refusals.ts";
 import { lineMovements, orderLines } from "../../market/tables/order-line.ts";
 import { text } from "../../market/values/field-codecs.ts";
 import { metadataForApi } from "../../market/values/metadata.ts";
-import type { HoldRow } from "./tables.ts";
-import { heldUntil, holdRow, holdVersion } from "./tables.ts";
+import { type HoldRow, heldUntil, holdRow, holdVersion } from "./tables.ts";
 
 /** Builds a hold as the API shows it. */
 export function holdForApi(hold: HoldRow, renderer: Renderer) {

@@ -6,13 +6,11 @@
 import { assert } from "../../lib/assert.ts";
 import type { CodecValue } from "../../lib/codec.ts";
 import { checked, choice, constant, flag, list, optional, record, varint } from "../../lib/codec.ts";
-import type { Hash128 } from "../../lib/hash128.ts";
-import { equalHash, formatHash } from "../../lib/hash128.ts";
+import { equalHash, formatHash, type Hash128 } from "../../lib/hash128.ts";
 import type { ItemId, OrderNumber, Position, Ticks } from "../../lib/units.ts";
 import { linePartsOf, orderLines } from "../../market/tables/order-line.ts";
 import { PackedRows } from "../../market/tables/packed-rows.ts";
-import type { RowStorage } from "../../market/tables/table.ts";
-import { table } from "../../market/tables/table.ts";
+import { type RowStorage, table } from "../../market/tables/table.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { commandPosition, hash, orderFields, text } from "../../market/values/field-codecs.ts";
 import { type Metadata, metadata, metadataBytes } from "../../market/values/metadata.ts";

@@ -9,18 +9,13 @@
 
 import { assert } from "../../lib/assert.ts";
 import { ByteReader } from "../../lib/bytes.ts";
-import type { ValueOf } from "../../lib/codec.ts";
-import { varint } from "../../lib/codec.ts";
-import type { Hash128 } from "../../lib/hash128.ts";
-import { equalHash } from "../../lib/hash128.ts";
+import { type ValueOf, varint } from "../../lib/codec.ts";
+import { equalHash, type Hash128 } from "../../lib/hash128.ts";
 import { defaultLocation } from "../../market/items/item-stock.ts";
 import { defineRuleSet } from "../../market/rules.ts";
-import type { Item, Market } from "../../market/state/market.ts";
-import { itemWithId, rowsOf, tableIndexOf } from "../../market/state/market.ts";
-import type { OneOf } from "../../market/state/reply.ts";
-import { refusal, reply } from "../../market/state/reply.ts";
-import type { Transaction } from "../../market/state/transaction.ts";
-import { putRow, removeRows } from "../../market/state/transaction.ts";
+import { type Item, itemWithId, type Market, rowsOf, tableIndexOf } from "../../market/state/market.ts";
+import { type OneOf, refusal, reply } from "../../market/state/reply.ts";
+import { putRow, removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { journalSince } from "../../market/versions.ts";
 import { addLocation } from "../items/add-location.ts";
 import { addItem, applyEdit, checkItemEdit, checkNewItem } from "../items/rules.ts";

@@ -9,10 +9,8 @@ import { constant, extendedRecord, integer, optional, record, varint } from "../
 import { formatHash } from "../../lib/hash128.ts";
 import type { Ticks } from "../../lib/units.ts";
 import { actor } from "../../market/changes/actor.ts";
-import type { Market } from "../../market/state/market.ts";
-import { rowsOf } from "../../market/state/market.ts";
-import type { TableIndex } from "../../market/tables/table.ts";
-import { table } from "../../market/tables/table.ts";
+import { type Market, rowsOf } from "../../market/state/market.ts";
+import { type TableIndex, table } from "../../market/tables/table.ts";
 import { commandPosition, hash } from "../../market/values/field-codecs.ts";
 import { accessSince, journalSince } from "../../market/versions.ts";
 import { changesLinks, type LinkEdit, linkEditForNewItem } from "../items/link-edit.ts";

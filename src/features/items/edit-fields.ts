@@ -1,7 +1,6 @@
 /** The fields that change an item, in a command and in a row of an import. */
 
-import type { RecordOf } from "../../lib/codec.ts";
-import { nullable, optional, record, signed } from "../../lib/codec.ts";
+import { nullable, optional, type RecordOf, record, signed } from "../../lib/codec.ts";
 import { componentsRequest, productRequest } from "../../market/items/item-links.ts";
 import { termsChange } from "../../market/items/item-terms.ts";
 import { itemText, price } from "../../market/values/field-codecs.ts";

@@ -35,8 +35,7 @@ import {
   itemRestocked,
   stockChanged,
 } from "./changes.ts";
-import type { ItemEdit } from "./edit-fields.ts";
-import { editFields, linkFields } from "./edit-fields.ts";
+import { editFields, type ItemEdit, linkFields } from "./edit-fields.ts";
 import {
   addItem,
   addRestocksToWriteSet,

@@ -4,8 +4,7 @@
  * (market/stock/link-items.ts).
  */
 
-import type { CodecValue } from "../../lib/codec.ts";
-import { optional, record, varint } from "../../lib/codec.ts";
+import { type CodecValue, optional, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
 import { termsForApi } from "../../market/changes/shown-item.ts";
 import { affectsAllItems, command, loadsNothing } from "../../market/core/command.ts";

@@ -7,14 +7,11 @@ import { assert } from "../../lib/assert.ts";
 import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
 import { record } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
-import type { Actor } from "../../market/changes/actor.ts";
-import { writeActor } from "../../market/changes/actor.ts";
+import { type Actor, writeActor } from "../../market/changes/actor.ts";
 import { hash } from "../../market/values/field-codecs.ts";
-import type { RequestId } from "../../market/values/request-id.ts";
-import { requestId } from "../../market/values/request-id.ts";
+import { type RequestId, requestId } from "../../market/values/request-id.ts";
 import { orderWork } from "../../market/values/work.ts";
-import type { OrderRequest } from "./order-request.ts";
-import { orderBody, placeCommandCode } from "./order-request.ts";
+import { type OrderRequest, orderBody, placeCommandCode } from "./order-request.ts";
 
 /** A buffer that all instances of `EncodedOrders` reuse for encoding. */
 const scratchWriter = new ByteWriter(4_096);

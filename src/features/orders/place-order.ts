@@ -8,16 +8,13 @@ import type { ValueOf } from "../../lib/codec.ts";
 import { orderLeftUnpaid, paymentImplied } from "../../market/changes/event-changes.ts";
 import { remainingCommittedParts } from "../../market/changes/order-units.ts";
 import type { Side } from "../../market/definition/definition.ts";
-import type { ItemReference } from "../../market/items/item-reference.ts";
-import { referenceText } from "../../market/items/item-reference.ts";
+import { type ItemReference, referenceText } from "../../market/items/item-reference.ts";
 import { isUnassignedIncludedTax } from "../../market/money/allocation/payment-parts.ts";
 import { adjustmentsProblem } from "../../market/money/order-amounts.ts";
-import type { Item, Market } from "../../market/state/market.ts";
-import { resolveItem } from "../../market/state/market.ts";
+import { type Item, type Market, resolveItem } from "../../market/state/market.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import type { OneOf } from "../../market/state/reply.ts";
-import type { Transaction } from "../../market/state/transaction.ts";
-import { recordChange, recordOrder } from "../../market/state/transaction.ts";
+import { recordChange, recordOrder, type Transaction } from "../../market/state/transaction.ts";
 import {
   changeCommittedUnits,
   checkDefaultStockChange,
@@ -29,8 +26,7 @@ import type { Mutable, OrderRow } from "../../market/tables/rows.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { allocateUnits } from "./allocate.ts";
 import { checkTermsOfSale, type ExistingUnits } from "./check-terms-of-sale.ts";
-import type { LineRequest, LinesRequest, OrderRequest } from "./order-request.ts";
-import { orderRules } from "./order-request.ts";
+import { type LineRequest, type LinesRequest, type OrderRequest, orderRules } from "./order-request.ts";
 import type { invalidAdjustments, lineRefusals } from "./replies.ts";
 import { shippingLines } from "./shipping-lines.ts";
 import { soldLines } from "./sold-lines.ts";

@@ -14,8 +14,7 @@ import { type Item, itemWithId, type Market, tableIndexOf } from "../../market/s
 import { removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { moveLine } from "../../market/stock/ledger.ts";
 import type { stockRefusals } from "../../market/stock/stock-refusals.ts";
-import type { OrderLine } from "../../market/tables/order-line.ts";
-import { linePartsOf } from "../../market/tables/order-line.ts";
+import { linePartsOf, type OrderLine } from "../../market/tables/order-line.ts";
 import type { Mutable } from "../../market/tables/rows.ts";
 import { checkBuyerUnitLimit } from "../access/buyer-rules.ts";
 import { countPurchases } from "../customers/purchases.ts";

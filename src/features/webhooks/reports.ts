@@ -3,17 +3,13 @@
  * while, so that usually only one front-end delivers to it. If two did, the receiver would get duplicates but miss
  * nothing, because each front-end continues from the last reported progress.
  */
-import type { CodecValue } from "../../lib/codec.ts";
-import { flag, optional, record, varint } from "../../lib/codec.ts";
-import type { Position } from "../../lib/units.ts";
-import { position, ticks } from "../../lib/units.ts";
+import { type CodecValue, flag, optional, record, varint } from "../../lib/codec.ts";
+import { type Position, position, ticks } from "../../lib/units.ts";
 import { rowsOf } from "../../market/state/market.ts";
-import type { Transaction } from "../../market/state/transaction.ts";
-import { putRow } from "../../market/state/transaction.ts";
+import { putRow, type Transaction } from "../../market/state/transaction.ts";
 import { text } from "../../market/values/field-codecs.ts";
 import { mergeProgress, progressOf, progressReport, withProgress } from "./progress.ts";
-import type { WebhookRow } from "./tables.ts";
-import { webhookRules, webhooksTable, webhookUrl } from "./tables.ts";
+import { type WebhookRow, webhookRules, webhooksTable, webhookUrl } from "./tables.ts";
 
 export const webhookReport = record("a report on a webhook", {
   webhook: varint<Position>(),

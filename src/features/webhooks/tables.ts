@@ -1,6 +1,5 @@
 /** The table of webhooks, and its limits. */
-import type { CodecValue } from "../../lib/codec.ts";
-import { checked, flag, list, optional, record, string, varint } from "../../lib/codec.ts";
+import { type CodecValue, checked, flag, list, optional, record, string, varint } from "../../lib/codec.ts";
 import type { Position, Ticks } from "../../lib/units.ts";
 import { defineRuleSet } from "../../market/rules.ts";
 import { table } from "../../market/tables/table.ts";

@@ -10,10 +10,8 @@
 import { assert, present } from "../../lib/assert.ts";
 import type { ValueOf } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
-import type { ItemId, OrderNumber } from "../../lib/units.ts";
-import { position } from "../../lib/units.ts";
-import type { Actor } from "../changes/actor.ts";
-import { actorRecorded } from "../changes/actor.ts";
+import { type ItemId, type OrderNumber, position } from "../../lib/units.ts";
+import { type Actor, actorRecorded } from "../changes/actor.ts";
 import { personalRowAt, withoutCustomer } from "../changes/erased-rows.ts";
 import { isFromStranger } from "../changes/stranger.ts";
 import type { StockMovement } from "../items/item-stock.ts";

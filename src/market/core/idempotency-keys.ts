@@ -9,13 +9,11 @@
  */
 
 import { ByteWriter } from "../../lib/bytes.ts";
-import type { Hash128 } from "../../lib/hash128.ts";
-import { equalHash } from "../../lib/hash128.ts";
+import { equalHash, type Hash128 } from "../../lib/hash128.ts";
 import type { Market } from "../state/market.ts";
 import type { ReplyWithoutDecision, StoredReply } from "../state/reply.ts";
 import type { StoredRows } from "../state/stored-rows.ts";
-import type { Transaction } from "../state/transaction.ts";
-import { findKeyedReply } from "../state/transaction.ts";
+import { findKeyedReply, type Transaction } from "../state/transaction.ts";
 import { hash } from "../values/field-codecs.ts";
 import type { BatchMember, ClientKeyId, KeyId, RequestId, StoredReplyId } from "../values/request-id.ts";
 

@@ -8,18 +8,17 @@ import { ByteWriter, DecodeError } from "../../lib/bytes.ts";
 import { type Codec, list, type Member, record, union, varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { orderNumber, type Position, type Ticks } from "../../lib/units.ts";
-import type { Actor } from "../changes/actor.ts";
-import { actor, actorCode, actorRecorded, withActors } from "../changes/actor.ts";
+import { type Actor, actor, actorCode, actorRecorded, withActors } from "../changes/actor.ts";
 import type { AnyChange, ChangeKind } from "../changes/change.ts";
 import { orderCancelled, orderPlaced } from "../changes/order-changes.ts";
 import { termDeclarations } from "../items/term-declarations.ts";
 import { buildRulesPerVersion, kernelRules, type RuleSet } from "../rules.ts";
-import type { Refused } from "../state/reply.ts";
 import {
   type AnyRefusal,
   type AnyReply,
   type Outcome,
   plainReplies,
+  type Refused,
   type ReplyKind,
   refusedReply,
   reply,

@@ -3,8 +3,7 @@
  * numbers of sessions and of replies are limited, and the oldest are dropped first. A repeated request whose reply was
  * dropped gets `too-old`. It is never applied a second time.
  */
-import type { SessionId } from "../../lib/units.ts";
-import { sessionId } from "../../lib/units.ts";
+import { type SessionId, sessionId } from "../../lib/units.ts";
 import type { Session } from "../state/market.ts";
 import { allSessionReplies, emptySessionReplies } from "../state/session-replies.ts";
 import type { Transaction } from "../state/transaction.ts";

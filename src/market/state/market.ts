@@ -9,8 +9,7 @@
  */
 
 import { assert, present } from "../../lib/assert.ts";
-import type { Hash128 } from "../../lib/hash128.ts";
-import { HashSum } from "../../lib/hash128.ts";
+import { type Hash128, HashSum } from "../../lib/hash128.ts";
 import type { ItemId, OrderNumber, Position, SessionId, Ticks } from "../../lib/units.ts";
 import { itemId, orderNumber, position, ticks } from "../../lib/units.ts";
 import type { MarketDefinition } from "../definition/definition.ts";
@@ -25,11 +24,9 @@ import {
   lookUpItem,
 } from "../items/item-table.ts";
 import type { Rules } from "../rules.ts";
-import type { ReadableRows } from "../tables/memory-table.ts";
-import { MemoryTable } from "../tables/memory-table.ts";
+import { MemoryTable, type ReadableRows } from "../tables/memory-table.ts";
 import type { ItemRow, Mutable, SessionRow } from "../tables/rows.ts";
-import type { Table } from "../tables/table.ts";
-import { rowsByTableName, rowsIn } from "../tables/table.ts";
+import { rowsByTableName, rowsIn, type Table } from "../tables/table.ts";
 import type { Counters, PublishedHash } from "../values/counters.ts";
 import type { StoredReply } from "./reply.ts";
 import type { SessionReplies } from "./session-replies.ts";

@@ -1,15 +1,12 @@
 /** Checks that a loaded or copied state is consistent, and recomputes the hash of its rows. */
 
-import type { Hash128 } from "../../lib/hash128.ts";
-import { HashSum } from "../../lib/hash128.ts";
+import { type Hash128, HashSum } from "../../lib/hash128.ts";
 import { stockAt, stockByLocation } from "../items/item-stock.ts";
 import type { Rules } from "../rules.ts";
 import { KeyedRows } from "../tables/keyed-rows.ts";
-import type { ItemRow } from "../tables/rows.ts";
-import { itemsTable } from "../tables/rows.ts";
+import { type ItemRow, itemsTable } from "../tables/rows.ts";
 import { countOrdersBelow, skippedOrdersTable } from "../tables/skipped-orders.ts";
-import type { Table } from "../tables/table.ts";
-import { rowsIn } from "../tables/table.ts";
+import { rowsIn, type Table } from "../tables/table.ts";
 import { UnitSums } from "../tables/unit-sums.ts";
 import type { Counters } from "../values/counters.ts";
 import { foldName } from "../values/names.ts";

@@ -2,12 +2,10 @@
 
 import { type ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
 import { integer, list, record, varint } from "../../lib/codec.ts";
-import type { ItemId, OrderNumber, Position, Ticks } from "../../lib/units.ts";
-import { ticks } from "../../lib/units.ts";
+import { type ItemId, type OrderNumber, type Position, type Ticks, ticks } from "../../lib/units.ts";
 import { marketDefinition } from "../definition/definition-codec.ts";
 import { itemsTable, sessionsTable } from "../tables/rows.ts";
-import type { Table } from "../tables/table.ts";
-import { rowsByTableName, rowsIn } from "../tables/table.ts";
+import { rowsByTableName, rowsIn, type Table } from "../tables/table.ts";
 import { hash, rulesVersion } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import type { MarketState } from "./state.ts";

@@ -6,8 +6,7 @@ import type { JournalRow } from "../changes/change.ts";
 import type { MarketDefinition } from "../definition/definition.ts";
 import type { TableChanges } from "../tables/keyed-rows.ts";
 import type { CancellationRow, ItemRow, OrderRow, SessionRow } from "../tables/rows.ts";
-import type { Table } from "../tables/table.ts";
-import { rowsByTableName } from "../tables/table.ts";
+import { rowsByTableName, type Table } from "../tables/table.ts";
 import type { Counters } from "../values/counters.ts";
 import type { StoredReply } from "./reply.ts";
 

@@ -5,16 +5,14 @@
 
 import { assert, present } from "../../lib/assert.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
-import type { OrderNumber, Position, SessionId } from "../../lib/units.ts";
-import { orderNumber } from "../../lib/units.ts";
+import { type OrderNumber, orderNumber, type Position, type SessionId } from "../../lib/units.ts";
 import type { Actor } from "../changes/actor.ts";
 import type { AnyChange, ChangeKind, JournalRow } from "../changes/change.ts";
 import { withErasedEvents } from "../changes/erased-rows.ts";
 import { unitsReturned, withLaterChanges } from "../changes/order-changes.ts";
 import type { MarketDefinition } from "../definition/definition.ts";
 import type { StockMovement } from "../items/item-stock.ts";
-import type { KeyPrefix } from "../tables/keyed-rows.ts";
-import { ChangeSet } from "../tables/keyed-rows.ts";
+import { ChangeSet, type KeyPrefix } from "../tables/keyed-rows.ts";
 import type { OrderEvent, RecordedEvent } from "../tables/order-events.ts";
 import type { CancellationRow, ItemRow, Mutable, OrderRow, OrderState, ReturnRow } from "../tables/rows.ts";
 import { cancellationHash, itemsTable, orderHash, sessionsTable } from "../tables/rows.ts";

@@ -13,8 +13,7 @@ import { queryItems } from "../../protocol/reads/item-queries.ts";
 import { ListQueue, type ListTask } from "../../protocol/reads/list-queue.ts";
 import type { Page } from "../../protocol/reads/pages.ts";
 import { PositionWaiters } from "../../protocol/reads/position-waiters.ts";
-import type { Query } from "../../protocol/reads/read-request.ts";
-import { isItemQuery } from "../../protocol/reads/read-request.ts";
+import { isItemQuery, type Query } from "../../protocol/reads/read-request.ts";
 import { type CatalogItems, catalogRow } from "./catalog-items.ts";
 
 export interface CatalogReadContext extends ReadContext {

@@ -4,8 +4,7 @@
  */
 
 import { ByteReader } from "../../lib/bytes.ts";
-import type { ItemRow } from "../../market/tables/rows.ts";
-import { itemsTable } from "../../market/tables/rows.ts";
+import { type ItemRow, itemsTable } from "../../market/tables/rows.ts";
 import type { AppliedChange, FeedItems } from "../../protocol/feed.ts";
 import type { FeedInput } from "./feed-follower.ts";
 

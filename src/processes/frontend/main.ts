@@ -5,8 +5,7 @@
 
 import { dialects } from "../../api/dialects/all.ts";
 import type { Dialect } from "../../api/dialects/dialect.ts";
-import type { BackgroundHooks, FeatureApi } from "../../api/http/feature-api.ts";
-import { collectErrorKinds } from "../../api/http/feature-api.ts";
+import { type BackgroundHooks, collectErrorKinds, type FeatureApi } from "../../api/http/feature-api.ts";
 import { RowLookups } from "../../api/http/reads/row-lookups.ts";
 import { frontendTimes } from "../../api/http/request/limits.ts";
 import { createMetrics } from "../../api/http/request/metrics.ts";

@@ -6,8 +6,7 @@
  */
 
 import { join } from "node:path";
-import type { Command, Reply } from "../../app/schema.ts";
-import { apply, decodeBatch, emptyMarket, schema } from "../../app/schema.ts";
+import { apply, type Command, decodeBatch, emptyMarket, type Reply, schema } from "../../app/schema.ts";
 import type { Batch } from "../../market/core/apply.ts";
 import type { Market } from "../../market/state/market.ts";
 import { NeededRows, StoredRowCache } from "../../market/state/stored-rows.ts";

@@ -5,8 +5,7 @@
  */
 
 import { setImmediate } from "node:timers/promises";
-import type { Command, Reply } from "../../app/schema.ts";
-import { apply, estimateCommandWork, schema } from "../../app/schema.ts";
+import { apply, type Command, estimateCommandWork, type Reply, schema } from "../../app/schema.ts";
 import { assert } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { type LogIndex, logIndex, type Term } from "../../lib/units.ts";

@@ -7,14 +7,11 @@
 
 import { ByteReader } from "../../lib/bytes.ts";
 import type { Connection } from "../../lib/net/connection.ts";
-import type { OutgoingFrame } from "../../lib/net/frame.ts";
-import { preEncodedFrame } from "../../lib/net/frame.ts";
+import { type OutgoingFrame, preEncodedFrame } from "../../lib/net/frame.ts";
 import type { LogIndex, Position } from "../../lib/units.ts";
-import type { ItemRow } from "../../market/tables/rows.ts";
-import { itemsTable } from "../../market/tables/rows.ts";
+import { type ItemRow, itemsTable } from "../../market/tables/rows.ts";
 import { encodeRows } from "../../protocol/reads/pages.ts";
-import type { LeadershipNotice } from "../../protocol/service.ts";
-import { serviceFrames } from "../../protocol/service.ts";
+import { type LeadershipNotice, serviceFrames } from "../../protocol/service.ts";
 import { applyPauseMs } from "./apply-pace.ts";
 
 const preEncodedChangeFrame = preEncodedFrame(serviceFrames.change);

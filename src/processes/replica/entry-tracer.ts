@@ -1,6 +1,5 @@
 /** The leader's part of `watch --requests`: reports what happens to the commands that front-ends have marked as traced. */
-import type { Command, Reply } from "../../app/schema.ts";
-import { schema } from "../../app/schema.ts";
+import { type Command, type Reply, schema } from "../../app/schema.ts";
 import type { ItemId, LogIndex, Position, ReplicaId } from "../../lib/units.ts";
 import { type Market, resolveItem } from "../../market/state/market.ts";
 import type { ProcessHost } from "../../protocol/process.ts";

@@ -6,8 +6,7 @@
 
 import { assert } from "../../lib/assert.ts";
 import { type LogIndex, type Position, position, type Term } from "../../lib/units.ts";
-import type { UnappliedEntries } from "../../market/core/write-set.ts";
-import { combinePendingEffects, type WriteSet } from "../../market/core/write-set.ts";
+import { combinePendingEffects, type UnappliedEntries, type WriteSet } from "../../market/core/write-set.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 
 /** An entry of this term that is appended and not yet applied. */

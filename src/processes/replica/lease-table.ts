@@ -13,18 +13,17 @@
  */
 import { ByteWriter } from "../../lib/bytes.ts";
 import { ignoreOperatingFailure } from "../../lib/failure.ts";
-import type { OutgoingFrame } from "../../lib/net/frame.ts";
-import { preEncodedFrame } from "../../lib/net/frame.ts";
+import { type OutgoingFrame, preEncodedFrame } from "../../lib/net/frame.ts";
 import { type LogIndex, logIndex, type Position, type Term } from "../../lib/units.ts";
 import { type ClaimableItem, type ClaimKey, isClaimed } from "../../market/items/claimed-items.ts";
-import type {
-  Acknowledgement,
-  Claim,
-  InvalidationScope,
-  LeaseEnd,
-  LeaseRequest,
+import {
+  type Acknowledgement,
+  type Claim,
+  claimLimits,
+  type InvalidationScope,
+  type LeaseEnd,
+  type LeaseRequest,
 } from "../../protocol/lease.ts";
-import { claimLimits } from "../../protocol/lease.ts";
 import type { ProcessEvent } from "../../protocol/process.ts";
 import { serviceFrames } from "../../protocol/service.ts";
 import type { Leases } from "../../replication/log/port.ts";

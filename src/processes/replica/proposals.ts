@@ -3,8 +3,7 @@
  * So the size of entries adapts to the load, and no command waits while the log is idle.
  */
 
-import type { Command } from "../../app/schema.ts";
-import { encodeBatch, estimateCommandWork, schema } from "../../app/schema.ts";
+import { type Command, encodeBatch, estimateCommandWork, schema } from "../../app/schema.ts";
 import { DurationHistogram } from "../../lib/duration-histogram.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { Term } from "../../lib/units.ts";

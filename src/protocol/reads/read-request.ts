@@ -1,7 +1,6 @@
 /** The read requests that front-ends send to order replicas and catalogs, and their freshness requirements. */
 
-import type { FeatureQuery } from "../../app/schema.ts";
-import { schema } from "../../app/schema.ts";
+import { type FeatureQuery, schema } from "../../app/schema.ts";
 import type { CodecValue, Member, ValueOf } from "../../lib/codec.ts";
 import {
   boolean,

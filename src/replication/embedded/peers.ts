@@ -7,8 +7,7 @@
 import type { Connection } from "../../lib/net/connection.ts";
 import { Dialer } from "../../lib/net/dialer.ts";
 import type { ConnectionHandler } from "../../lib/net/listener.ts";
-import type { ReplicaId } from "../../lib/units.ts";
-import { replicaId } from "../../lib/units.ts";
+import { type ReplicaId, replicaId } from "../../lib/units.ts";
 import { type Hello, helloFrame } from "../../protocol/hello.ts";
 import type { Membership } from "../raft/membership.ts";
 import type { Message } from "../raft/message.ts";

@@ -2,8 +2,7 @@
  * Computes how long an idle replica's tick timer may sleep. Needless wake-ups would use most of an idle market's CPU
  * time.
  */
-import type { Raft } from "./raft.ts";
-import { majoritySilentSince } from "./raft.ts";
+import { majoritySilentSince, type Raft } from "./raft.ts";
 import { raftTimes } from "./raft-times.ts";
 
 /** Returns how long the replica can go without a tick. That is 0 during a write, commit, transfer, recovery or election. */

@@ -28,8 +28,7 @@ import type { PeriodBounds, RevenueReport } from "../../market/revenue/revenue-r
 import type { ChangesFilter, ChangesPage } from "../../market/state/changes-page.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import type { RowChanges } from "../../market/state/state.ts";
-import type { OrderState } from "../../market/tables/rows.ts";
-import { itemsTable } from "../../market/tables/rows.ts";
+import { itemsTable, type OrderState } from "../../market/tables/rows.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import { needsNoOrderContent } from "../store/order-matches.ts";
 import type {

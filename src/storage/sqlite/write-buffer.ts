@@ -10,8 +10,7 @@ import type { Hash128 } from "../../lib/hash128.ts";
 import type { LogIndex, OrderNumber, Term } from "../../lib/units.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import type { RowChanges } from "../../market/state/state.ts";
-import type { OrderChanges, OrderRow } from "../../market/tables/rows.ts";
-import { orderRow } from "../../market/tables/rows.ts";
+import { type OrderChanges, type OrderRow, orderRow } from "../../market/tables/rows.ts";
 import { matchesFilter, needsNoOrderContent } from "../store/order-matches.ts";
 import {
   applyBufferedChangesToOrder,

@@ -38,15 +38,13 @@ import {
 } from "../../market/state/changes-page.ts";
 import { findOrder, orderIndex } from "../../market/state/order-numbers.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
-import type { MarketState, RowChanges } from "../../market/state/state.ts";
-import { buildTableFields } from "../../market/state/state.ts";
+import { buildTableFields, type MarketState, type RowChanges } from "../../market/state/state.ts";
 import { encodeState } from "../../market/state/state-codec.ts";
 import { KeyedRows } from "../../market/tables/keyed-rows.ts";
 import type { CancellationRow, OrderRow, OrderState, ReturnRow } from "../../market/tables/rows.ts";
 import { itemsTable } from "../../market/tables/rows.ts";
 import { nextUnskippedNumber, skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
-import type { Table } from "../../market/tables/table.ts";
-import { rowsIn } from "../../market/tables/table.ts";
+import { rowsIn, type Table } from "../../market/tables/table.ts";
 import type { Counters } from "../../market/values/counters.ts";
 import { matchesFilter } from "./order-matches.ts";
 import { OrdersPageBuilder } from "./orders-page.ts";

@@ -5,8 +5,7 @@
 import { createContext } from "preact";
 import { useContext, useEffect, useRef } from "preact/hooks";
 import { present } from "../../lib/assert.ts";
-import type { ApiError } from "../model/error-message.ts";
-import { userFacingErrorMessage } from "../model/error-message.ts";
+import { type ApiError, userFacingErrorMessage } from "../model/error-message.ts";
 import type { Finding } from "../model/file-choices.ts";
 import { type Api, type LoadState, useAsyncData } from "../shared/market-data.ts";
 

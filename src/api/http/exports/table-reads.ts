@@ -4,8 +4,7 @@
  */
 
 import { setImmediate } from "node:timers/promises";
-import type { FeatureQuery, JournalChange } from "../../../app/schema.ts";
-import { readChangeRow } from "../../../app/schema.ts";
+import { type FeatureQuery, type JournalChange, readChangeRow } from "../../../app/schema.ts";
 import type { Codec } from "../../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../../lib/units.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";

@@ -1,8 +1,7 @@
 /** Renders a page of the change feed as the JSON body of a reply. */
 
 import { isCarried } from "../../../app/carried-changes.ts";
-import type { JournalChange } from "../../../app/schema.ts";
-import { readChangeRow, schema } from "../../../app/schema.ts";
+import { type JournalChange, readChangeRow, schema } from "../../../app/schema.ts";
 import { ByteReader } from "../../../lib/bytes.ts";
 import type { Position } from "../../../lib/units.ts";
 import { describedMovement, findActor, type RecordedActor } from "../../../market/changes/actor.ts";

@@ -3,12 +3,10 @@
  * replies to commands.
  */
 
-import type { Reply } from "../../../app/schema.ts";
-import { decodeReply } from "../../../app/schema.ts";
+import { decodeReply, type Reply } from "../../../app/schema.ts";
 import { ByteReader, DecodeError } from "../../../lib/bytes.ts";
 import type { Codec } from "../../../lib/codec.ts";
-import type { ItemRow, OrderState } from "../../../market/tables/rows.ts";
-import { itemsTable, orderStateRow } from "../../../market/tables/rows.ts";
+import { type ItemRow, itemsTable, type OrderState, orderStateRow } from "../../../market/tables/rows.ts";
 
 type RowCodec<Row> = Pick<Codec<Row>, "read">;
 

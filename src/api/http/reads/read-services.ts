@@ -20,8 +20,7 @@ import {
 import { type Problem, readTimedOut } from "../request/problem.ts";
 import type { HeldLease, LeaderBarriers } from "../services/read-positions.ts";
 import type { ReadResult, Recipient, ReplicaClient } from "../services/replica-client.ts";
-import type { Consistency } from "./consistency.ts";
-import { readTimeoutProblem } from "./consistency.ts";
+import { type Consistency, readTimeoutProblem } from "./consistency.ts";
 import { tryReadRows } from "./decoding.ts";
 
 export interface ReadServices {

@@ -3,8 +3,7 @@
  * for the client.
  */
 
-import type { Command, Decision, Refusal, Reply } from "../../../app/schema.ts";
-import { schema } from "../../../app/schema.ts";
+import { type Command, type Decision, type Refusal, type Reply, schema } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
 import type { Position } from "../../../lib/units.ts";

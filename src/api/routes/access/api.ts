@@ -4,16 +4,14 @@ import { randomFillSync } from "node:crypto";
 import { accessState } from "../../../features/access/feature.ts";
 import { accessForApi, keyForApi } from "../../../features/access/replies.ts";
 import { accessLimitMax, apiKeysMax, scopes } from "../../../features/access/tables.ts";
-import type { Position } from "../../../lib/units.ts";
-import { position } from "../../../lib/units.ts";
+import { type Position, position } from "../../../lib/units.ts";
 import { accessKinds } from "../../../market/definition/definition.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import type { AccessRule } from "../../http/request/caller.ts";
 import type { WriteCounterDefinition } from "../../http/request/metrics.ts";
 import { commonErrorKinds, describeValue, malformed } from "../../http/request/problem.ts";
-import type { Call } from "../../http/route.ts";
-import { noBody, route, submit } from "../../http/route.ts";
+import { type Call, noBody, route, submit } from "../../http/route.ts";
 import { flag, integerIn, newText, oneOfWords } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, list, object, optional } from "../../http/schemas/reader.ts";
 import {
@@ -26,8 +24,7 @@ import {
   stringEnum,
   timestamp,
 } from "../../http/schemas/replies.ts";
-import type { PathParameter } from "../../http/schemas/url.ts";
-import { parseDigits } from "../../http/schemas/url.ts";
+import { type PathParameter, parseDigits } from "../../http/schemas/url.ts";
 import { keyCacheExpiryMs } from "../../services/access/access-copy.ts";
 import { AccessMaintenance } from "../../services/access/access-maintenance.ts";
 import { keySecret } from "../../services/access/credentials.ts";

@@ -1,7 +1,6 @@
 /** Exports all stock movements as CSV or JSON Lines. */
 
-import type { JournalChange } from "../../../app/schema.ts";
-import { schema } from "../../../app/schema.ts";
+import { type JournalChange, schema } from "../../../app/schema.ts";
 import { boolean } from "../../../lib/codec.ts";
 import { findActor } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";

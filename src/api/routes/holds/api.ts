@@ -23,8 +23,7 @@ import {
 } from "../../http/request/http-context.ts";
 import type { WriteCounterDefinition } from "../../http/request/metrics.ts";
 import { isVisibleToCaller, otherCustomerProblem } from "../../http/request/own-customer.ts";
-import type { Call, Route } from "../../http/route.ts";
-import { route, submit } from "../../http/route.ts";
+import { type Call, type Route, route, submit } from "../../http/route.ts";
 import { object, optional, type ValuesOf } from "../../http/schemas/reader.ts";
 import { data, integer, namedSchema, page, reply } from "../../http/schemas/replies.ts";
 import { freshnessParameters } from "../../http/schemas/url.ts";

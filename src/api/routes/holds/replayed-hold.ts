@@ -6,8 +6,7 @@
  */
 
 import { readChangeRow, schema } from "../../../app/schema.ts";
-import type { HoldRow } from "../../../features/holds/tables.ts";
-import { holdRow, withMetadata } from "../../../features/holds/tables.ts";
+import { type HoldRow, holdRow, withMetadata } from "../../../features/holds/tables.ts";
 import { copyReferenceAndCustomer } from "../../../features/orders/place-order.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
 import { personalRowOf, withoutCustomer } from "../../../market/changes/erased-rows.ts";

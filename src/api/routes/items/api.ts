@@ -2,21 +2,18 @@
 
 import { itemId } from "../../../lib/units.ts";
 import { itemForApi } from "../../../market/changes/shown-item.ts";
-import type { ItemReference } from "../../../market/items/item-reference.ts";
-import { referenceText } from "../../../market/items/item-reference.ts";
+import { type ItemReference, referenceText } from "../../../market/items/item-reference.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { csvStyleParameters, withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators, allowVisitors, callerAudience } from "../../http/request/caller.ts";
 import { addPositionHeader, respondData, respondProblem } from "../../http/request/http-context.ts";
 import { itemNotFound, malformed } from "../../http/request/problem.ts";
-import type { Call } from "../../http/route.ts";
-import { replySchemasByMediaType, route } from "../../http/route.ts";
+import { type Call, replySchemasByMediaType, route } from "../../http/route.ts";
 import { text } from "../../http/schemas/fields.ts";
 import { describe, optional, readValue } from "../../http/schemas/reader.ts";
 import { boolean, data, integer, page, string } from "../../http/schemas/replies.ts";
-import type { PathParameter } from "../../http/schemas/url.ts";
-import { allDigits, freshnessParameters, parseDigits } from "../../http/schemas/url.ts";
+import { allDigits, freshnessParameters, type PathParameter, parseDigits } from "../../http/schemas/url.ts";
 import { countSheet, countSheetParameter } from "./count-sheet.ts";
 import { exportItems } from "./export-items.ts";
 import { itemChangeBody, newItemBody } from "./item-body.ts";

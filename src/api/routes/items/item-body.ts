@@ -2,8 +2,7 @@
 
 import type { CommandOf } from "../../../app/schema.ts";
 import type { ItemDefinition } from "../../../market/definition/definition.ts";
-import type { ItemTerms, TermsChange } from "../../../market/items/item-terms.ts";
-import { salePeriodProblem } from "../../../market/items/item-terms.ts";
+import { type ItemTerms, salePeriodProblem, type TermsChange } from "../../../market/items/item-terms.ts";
 import { termNames } from "../../../market/items/term-declarations.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { noteField } from "../../http/route.ts";

@@ -3,10 +3,8 @@
 import type { ItemReference } from "../../../market/items/item-reference.ts";
 import { tryReadReply } from "../../http/reads/decoding.ts";
 import { recordWait, rejectRequest } from "../../http/request/http-context.ts";
-import type { Call, NewCommand } from "../../http/route.ts";
-import { actorForCommands, getOutcomeCounts, submit } from "../../http/route.ts";
-import type { Reader } from "../../http/schemas/reader.ts";
-import { readValue } from "../../http/schemas/reader.ts";
+import { actorForCommands, type Call, getOutcomeCounts, type NewCommand, submit } from "../../http/route.ts";
+import { type Reader, readValue } from "../../http/schemas/reader.ts";
 import { countResult, determineResult, encodeCommand } from "../../http/writes/change-result.ts";
 import { identityUnderRulesV1, type RequestIdentity } from "../../http/writes/request-identity.ts";
 import { answerChange, readChangeBody } from "../../http/writes/submit-change.ts";

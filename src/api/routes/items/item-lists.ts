@@ -4,8 +4,7 @@
  */
 
 import { itemId } from "../../../lib/units.ts";
-import type { ItemRank, ItemSortOrder } from "../../../market/items/item-ranking.ts";
-import { itemRankOf } from "../../../market/items/item-ranking.ts";
+import { type ItemRank, type ItemSortOrder, itemRankOf } from "../../../market/items/item-ranking.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { respondPage } from "../../http/pages/next-link.ts";
@@ -13,8 +12,7 @@ import { encodeItemCursor, renderItemPage } from "../../http/pages/render-item-p
 import type { ItemRead } from "../../http/reads/item-read.ts";
 import { callerAudience } from "../../http/request/caller.ts";
 import { addPositionHeader, rejectRequest } from "../../http/request/http-context.ts";
-import type { Problem } from "../../http/request/problem.ts";
-import { describeValue, malformed, problem } from "../../http/request/problem.ts";
+import { describeValue, malformed, type Problem, problem } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import { anyText, oneOfWords, sku, text } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";

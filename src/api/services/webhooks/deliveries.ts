@@ -7,8 +7,7 @@
 
 import { encodeCommand } from "../../../app/schema.ts";
 import type { WebhookReport } from "../../../features/webhooks/reports.ts";
-import type { WebhookRow } from "../../../features/webhooks/tables.ts";
-import { currentSecretPosition, webhookRow } from "../../../features/webhooks/tables.ts";
+import { currentSecretPosition, type WebhookRow, webhookRow } from "../../../features/webhooks/tables.ts";
 import type { Random } from "../../../lib/random.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";

@@ -20,8 +20,7 @@
 
 import type { CacheablePage, CacheableRead, ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import { present } from "../../../lib/assert.ts";
-import type { ItemId, Position } from "../../../lib/units.ts";
-import { position } from "../../../lib/units.ts";
+import { type ItemId, type Position, position } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
 import type { InvalidationScope } from "../../../protocol/lease.ts";

@@ -7,8 +7,7 @@
  */
 
 import { headerValue } from "../../../api/http/request/header-value.ts";
-import type { HttpContext } from "../../../api/http/request/http-context.ts";
-import { respondData, respondProblem } from "../../../api/http/request/http-context.ts";
+import { type HttpContext, respondData, respondProblem } from "../../../api/http/request/http-context.ts";
 import { describeValue, problem } from "../../../api/http/request/problem.ts";
 
 /** The HTTP methods that Bazaar's API and the emulated APIs of the course systems use. */

@@ -46,8 +46,7 @@ import {
   type LeasedReadsOwner,
 } from "../cache/leased-reads.ts";
 import type { RequestWatcher } from "../trace/request-watcher.ts";
-import type { PreparedReply } from "./cached-replies.ts";
-import { createCachedUrlsFunction } from "./cached-replies.ts";
+import { createCachedUrlsFunction, type PreparedReply } from "./cached-replies.ts";
 
 /** The services that routes use for reads, plus the ability to send lease messages to replicas. */
 type ItemServices = ReadServices & { readonly replicas: Pick<Replicas, "send"> };

@@ -32,8 +32,7 @@ import type { CacheContext, PreparedReply } from "../reads/cached-replies.ts";
 import { createCacheResponder, createReplyFinder } from "../reads/cached-replies.ts";
 import type { RequestWatcher } from "../trace/request-watcher.ts";
 import { createFastPathHandler } from "./direct-answers.ts";
-import type { ServedRoute } from "./router.ts";
-import { type RouteMatch, Router } from "./router.ts";
+import { type RouteMatch, Router, type ServedRoute } from "./router.ts";
 
 interface HttpOptions
   extends CacheContext,

@@ -24,8 +24,7 @@ import {
   problem,
   stillStartingProblem,
 } from "../../../api/http/request/problem.ts";
-import type { Route } from "../../../api/http/route.ts";
-import { route } from "../../../api/http/route.ts";
+import { type Route, route } from "../../../api/http/route.ts";
 import type { RouteContext } from "../../../api/http/route-context.ts";
 import {
   array,

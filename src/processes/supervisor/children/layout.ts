@@ -21,8 +21,7 @@ import {
 } from "../../../protocol/course.ts";
 import type { DialectName } from "../../../protocol/dialects.ts";
 import type { OrderConfig, ProcessConfig } from "../../../protocol/process.ts";
-import type { Tokens } from "../data-directory/access-token.ts";
-import { isLoopback } from "../data-directory/access-token.ts";
+import { isLoopback, type Tokens } from "../data-directory/access-token.ts";
 import type { CertificateFiles } from "../data-directory/certificate-files.ts";
 import type { Engine } from "../data-directory/cluster-file.ts";
 import { type OpenedCluster, orderReplicaName } from "../data-directory/data-directory.ts";

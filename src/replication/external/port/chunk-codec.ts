@@ -4,10 +4,8 @@
  */
 
 import { ByteReader, ByteWriter, DecodeError } from "../../../lib/bytes.ts";
-import type { Codec } from "../../../lib/codec.ts";
-import { bytes, list, record, varint } from "../../../lib/codec.ts";
-import type { LogIndex, Term } from "../../../lib/units.ts";
-import { frontendId, logIndex, replicaId, term } from "../../../lib/units.ts";
+import { bytes, type Codec, list, record, varint } from "../../../lib/codec.ts";
+import { frontendId, type LogIndex, logIndex, replicaId, type Term, term } from "../../../lib/units.ts";
 import type { Chunk, LogRecord } from "./engine.ts";
 
 const chunkFormatVersion = 1;

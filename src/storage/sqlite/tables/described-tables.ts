@@ -8,10 +8,8 @@ import { assert, present } from "../../../lib/assert.ts";
 import type { AnyFields, Codec } from "../../../lib/codec.ts";
 import type { CountedRows } from "../../../market/state/state-codec.ts";
 import type { KeyPrefix } from "../../../market/tables/keyed-rows.ts";
-import type { KeyPart, Table } from "../../../market/tables/table.ts";
-import { keyOf } from "../../../market/tables/table.ts";
-import type { RowWriter, SqlValue } from "./bulk-insert.ts";
-import { bulkInsert } from "./bulk-insert.ts";
+import { type KeyPart, keyOf, type Table } from "../../../market/tables/table.ts";
+import { bulkInsert, type RowWriter, type SqlValue } from "./bulk-insert.ts";
 import { cachedStatement } from "./cached-statement.ts";
 import { checkedInteger, hashFromBlob, hashToBlob } from "./columns.ts";
 

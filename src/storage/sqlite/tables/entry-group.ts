@@ -26,8 +26,7 @@ import type { MarketDefinition } from "../../../market/definition/definition.ts"
 import { first32BitsOfKey, isStoredUnderKey } from "../../../market/state/replies-by-key.ts";
 import type { StoredReply } from "../../../market/state/reply.ts";
 import type { RowChanges } from "../../../market/state/state.ts";
-import type { TableChanges } from "../../../market/tables/keyed-rows.ts";
-import { ChangeSet } from "../../../market/tables/keyed-rows.ts";
+import { ChangeSet, type TableChanges } from "../../../market/tables/keyed-rows.ts";
 import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import { countParts } from "../../../market/tables/order-line.ts";
 import type { CancellationRow, OrderRow, ReturnRow } from "../../../market/tables/rows.ts";

@@ -1,7 +1,6 @@
 /** The schemas of orders in URL paths and replies. */
 
-import type { OrderNumber } from "../../../../lib/units.ts";
-import { orderNumber } from "../../../../lib/units.ts";
+import { type OrderNumber, orderNumber } from "../../../../lib/units.ts";
 import { fulfillmentStates } from "../../../../market/changes/order-units.ts";
 import { debtors } from "../../../../market/money/balance.ts";
 import { adjustmentKinds, adjustmentTargets } from "../../../../market/tables/order-details.ts";
@@ -21,8 +20,7 @@ import {
   stringEnum,
   timestamp,
 } from "../../../http/schemas/replies.ts";
-import type { PathParameter } from "../../../http/schemas/url.ts";
-import { allDigits, parseDigits } from "../../../http/schemas/url.ts";
+import { allDigits, type PathParameter, parseDigits } from "../../../http/schemas/url.ts";
 
 export const orderPathParameter: PathParameter<OrderNumber> = {
   schema: string,

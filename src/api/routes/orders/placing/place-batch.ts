@@ -16,8 +16,7 @@ import {
 import { readJsonBytes } from "../../../http/request/json-body.ts";
 import { countError } from "../../../http/request/metrics.ts";
 import { type Problem, rulesVersionProblem } from "../../../http/request/problem.ts";
-import type { Call } from "../../../http/route.ts";
-import { actorForCommands, getOutcomeCounts } from "../../../http/route.ts";
+import { actorForCommands, type Call, getOutcomeCounts } from "../../../http/route.ts";
 import {
   type ChangeStatus,
   changeHeaders,
