@@ -215,13 +215,15 @@ describe("purchases", { concurrency: 4 }, () => {
   });
 
   test("after any series of corrections, an accepted payment sees its own id, and a refused one does not", async (t) => {
-    const { ok, state } = await openShop(t, {});
+    const { ok, refused, state } = await openShop(t, {});
     const ids = ["a", "b", "c", undefined];
     const series = ids.flatMap((first) => ids.map((second) => [first, second]));
     for (const corrections of series) {
       const { id } = await ok("POST /holds", { name: "Teapot", quantity: 1, customer: "ann" });
       const settle = (reference: string, key = reference) =>
         ok(`POST /holds/${id}/confirm`, { ifExpired: "retake", reference }, { "idempotency-key": id + key });
+      const refuseSecond = () =>
+        refused("refund-due", `POST /holds/${id}/confirm`, { ifExpired: "retake", reference: "second" });
       const { number } = await settle("a");
       const named = new Set(["a"]);
       for (const [step, corrected] of corrections.entries()) {
@@ -230,11 +232,11 @@ describe("purchases", { concurrency: 4 }, () => {
         for (const reference of named)
           for (const key of [reference, reference + step])
             assert.equal((await settle(reference, key)).reference, reference, corrections.join());
-        assert.equal((await settle("second")).reference, corrected);
+        await refuseSecond();
         assert.equal((await ok(`GET /orders/${number}`)).reference, corrected);
       }
       for (const reference of ["second", "a"]) await state(number, "provider", reference);
-      assert.equal((await settle("second", "again")).reference, "a");
+      await refuseSecond();
     }
     const feed: { kind: string; reference?: string }[] = await ok("GET /changes?after=0&limit=1000");
     assert.deepEqual(
