@@ -15,11 +15,12 @@ import {
   schema,
 } from "../../../src/app/schema.ts";
 import { present } from "../../../src/lib/assert.ts";
-import { longTest } from "../../../src/lib/depth.test-support.ts";
+import { fullTest, longTest } from "../../../src/lib/depth.test-support.ts";
 import { isStranger } from "../../../src/market/changes/stranger.ts";
 import { combinePendingEffects } from "../../../src/market/core/write-set.ts";
 import { StoredRowCache } from "../../../src/market/state/stored-rows.ts";
 import { linePartsOf } from "../../../src/market/tables/order-line.ts";
+import { oldestServedRules } from "../../../src/market/versions.ts";
 import { computeWriteSet } from "../../../src/processes/replica/affected-items.ts";
 import { type Listed, type NewNeeds, withoutNewNeeds } from "../listed-purchases.test-support.ts";
 import { replay, withoutRemovedTables } from "../replay.test-support.ts";
@@ -85,6 +86,22 @@ const withoutDroppedExchanges = (path: string, view: unknown): unknown =>
     ? view.filter((row) => !(["94", "195"].includes(row.order_number) && row.kind.endsWith("return")))
     : view;
 
+/** Keyed by the rules of the release. It did not warn packers of these orders, for which a payout program missed money. */
+const newWarnings: Readonly<Record<number, readonly number[]>> = {
+  14: [48, 370, 429, 454],
+  15: [370, 429, 454, 538],
+};
+
+function withNewWarnings(path: string, view: unknown, rules: number): unknown {
+  const warning = path.startsWith("/to-ship")
+    ? { unpaidUnknown: true }
+    : path.includes("shipping=true") && { unpaid: "unknown" };
+  if (!warning || !Array.isArray(view)) return view;
+  return view.map((row) =>
+    newWarnings[rules]?.includes(Number(row.number ?? row.order_number)) ? { ...row, ...warning } : row,
+  );
+}
+
 const unpaidSince14 = [460, 461, 465, 466, 467, 469, 471, 477, 479];
 
 /**
@@ -123,7 +140,10 @@ for (const [i, recording] of recordings.entries()) {
   // The newest recording's views include the entries of the earlier ones.
   const testViews = recording === recordings.at(-1) ? test : longTest;
 
-  longTest(
+  // Later recordings repeat these releases' state hashes, and have the same tables.
+  const testHashes = rules >= 13 && rules < oldestServedRules ? fullTest : longTest;
+
+  testHashes(
     `the shop's history up to rules ${rules} gives the release's state hashes, replies, changes and tables`,
     async () => {
       const { stateHashes, digests } = await replay(entries);
@@ -142,7 +162,7 @@ for (const [i, recording] of recordings.entries()) {
         const comparable = path.startsWith("/purchases")
           ? withoutNewNeeds(now as Listed[], then as Listed[], newNeeds[rules] ?? {})
           : now;
-        assertSameExceptNewFields(comparable, then, path, rules);
+        assertSameExceptNewFields(comparable, withNewWarnings(path, then, rules), path, rules);
       }
     },
   );
