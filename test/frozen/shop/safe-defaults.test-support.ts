@@ -1,5 +1,6 @@
 /** Sends what rules 16 added to the shop's commands, and meets their new refusals. Drawn commands rarely get there. */
 import { named } from "../../../src/app/fixture.test-support.ts";
+import { queueSkipped } from "../../../src/features/orders/admission.ts";
 import { present } from "../../../src/lib/assert.ts";
 import type { Hash128 } from "../../../src/lib/hash128.ts";
 import { type OrderNumber, position } from "../../../src/lib/units.ts";
@@ -15,6 +16,7 @@ const single = (name: string, quantity: number) =>
 const holdLimits = { ticks: 60, ticksMax: 60, unitsMax: 100 };
 const unsearched = { searched: position(0), recorded: position(0) };
 const oneUnit = { lines: [{ line: 0, quantity: 1 }], restock: true };
+const localKey = { id: 0, name: "local" };
 const inCash = { by: { movement: { method: "cash", reference: "till 2" } } } as const;
 
 function addItem(shop: HistoryWriter, prefix: string, quantity: number): string {
@@ -94,7 +96,7 @@ function shipFromShelves(shop: HistoryWriter): void {
   shop.send({ kind: "return-units", order, ...oneUnit, location: "north" });
 }
 
-/** Confirms a hold with a wrong total, corrects that, and pays again. Then confirms a hold that a buyer has named. */
+/** Confirms a hold with a wrong total, corrects that, and pays again. Then confirms and pays a hold that a buyer has named. */
 function confirmHolds(shop: HistoryWriter): void {
   const hold = newId(shop);
   const confirmation = { hold, reference: "first", adjustments: [{ kind: "fee", amountMinor: 30 }] } as const;
@@ -105,8 +107,9 @@ function confirmHolds(shop: HistoryWriter): void {
     shop.send({ kind: "settle-hold", hold, reference, ...unsearched });
 
   const basket = { hold: newId(shop), ...single("Oil", 1), customer: "Cy", reference: "first" };
-  shop.send({ kind: "hold", ...basket, ...holdLimits, by: { key: { id: 0, name: "local" }, buyer: "Cy" } });
+  shop.send({ kind: "hold", ...basket, ...holdLimits, by: { key: localKey, buyer: "Cy" } });
   shop.send({ kind: "confirm-hold", hold: basket.hold });
+  shop.send({ kind: "settle-hold", hold: basket.hold, reference: "third", ...unsearched });
 }
 
 /** Asks for an erasure while an order is unshipped, while its refund is unpaid, and once it is finished. */
@@ -143,6 +146,31 @@ function restrictItems(shop: HistoryWriter): void {
   shop.send(order);
 }
 
+/** Gives a sold item a component, and lets an administrator order in its sale. Each succeeds only on request. */
+function insist(shop: HistoryWriter): void {
+  const name = addItem(shop, "Seat", 9);
+  const order = { kind: "place", side: "buy", ...single(name, 1) } as const;
+  const edit = { kind: "edit-item", item: byName(name), uses: [{ item: byName("Cork"), units: 1 }] } as const;
+  shop.send(order);
+  shop.send(edit);
+  shop.send({ ...edit, force: true });
+  const sale = { name: `gala-${shop.rules}`, items: [name], products: [], admissionSeconds: 10 };
+  shop.send({ kind: "create-sale", ...sale, nonce: newId(shop), seedHash: "00", opensAt: 0 });
+  shop.send({ ...order, by: { key: localKey } });
+  shop.send({ ...order, by: { key: localKey }, admission: queueSkipped });
+  shop.send({ kind: "change-sale", name: sale.name, state: "ended" });
+}
+
+/** Follows the reversed refund of a return with a smaller one, which must say how it is paid. */
+function refundAfterReversal(shop: HistoryWriter): void {
+  shop.send({ kind: "place", side: "buy", ...single("Oil", 4) });
+  const order = lastOrder(shop);
+  shop.send({ kind: "return-units", order, ...oneUnit });
+  shop.send({ kind: "reverse-refund", order, refundId: 1 });
+  shop.send({ kind: "refund", order, refundMinor: 100 });
+  shop.send({ kind: "refund", order, refundMinor: 100, paidElsewhere: false });
+}
+
 export function useSafeDefaults(shop: HistoryWriter): void {
   exchangeTaxedOrders(shop);
   correctMovements(shop);
@@ -150,4 +178,6 @@ export function useSafeDefaults(shop: HistoryWriter): void {
   confirmHolds(shop);
   eraseWhenFinished(shop);
   restrictItems(shop);
+  insist(shop);
+  refundAfterReversal(shop);
 }
