@@ -2,6 +2,7 @@
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { Market } from "../../lab/harness/market.ts";
+import { lastPathFile } from "../../src/cli/startup/copied-data.ts";
 import { Shop } from "../delay-shop.ts";
 import { formatInteger, formatSignificant } from "../numbers.ts";
 import { type Cost, measureCost } from "./cost.ts";
@@ -23,7 +24,12 @@ export async function* measureJobs(
   const history = await ageMarket(directory, checkouts);
   const market = await Market.start({
     ...marketOptions,
-    prepare: (data) => cpSync(join(directory, "data"), data, { recursive: true }),
+    // The kept market never starts again, so its copy need not know where it is.
+    prepare: (data) =>
+      cpSync(join(directory, "data"), data, {
+        recursive: true,
+        filter: (path) => !path.endsWith(lastPathFile),
+      }),
   });
   try {
     const context = { ...history, market, shop: new Shop(market, 1, "") };

@@ -71,7 +71,7 @@ export async function validateUpFlags(flags: FlagsOf<"up">, directory: string): 
   runSettingsFromFlags(flags);
   const market = await requestedMarket(flags, directory);
   requireAccessFlags(flags, directory, market);
-  await refuseCopyBesideOriginal(directory);
+  refuseCopyBesideOriginal(directory);
   (await openCertificateFiles(flags))?.close();
   readCluster(directory, {
     isStandalone: flags.standalone,

@@ -37,7 +37,7 @@ import {
   startWarnings,
   warmUpAndReport,
 } from "../startup/announce-start.ts";
-import { refuseCopyBesideOriginal } from "../startup/copied-data.ts";
+import { notePath, refuseCopyBesideOriginal } from "../startup/copied-data.ts";
 import { applyCourseFlags } from "../startup/course-flags.ts";
 import { findCurrentData } from "../startup/find-current-data.ts";
 import {
@@ -98,7 +98,7 @@ export async function run(
   const runSettings = runSettingsFromFlags(flags);
   try {
     requireAccessFlags(flags, directory, market);
-    await refuseCopyBesideOriginal(directory);
+    refuseCopyBesideOriginal(directory);
   } catch (error) {
     await failStart(error);
   }
@@ -132,6 +132,7 @@ export async function run(
   handleStopRequests(up, starting);
   const system = await starting.catch(failStart);
   storeChosenAccess(flags, directory);
+  void notePath(directory);
   if (up.isNew) updateStandaloneMarker(directory, flags.standalone);
   system.supervisor.setWatched(flags["log-level"] === "debug" ? "events" : "off", "output");
   onDirectoryDeleted(directory, () =>

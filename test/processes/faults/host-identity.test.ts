@@ -42,7 +42,12 @@ const reservePorts = (): Promise<number> => new PortAllocator(Math.random).choos
 const copyOf = ({ data }: Market, url: string): MarketOptions => ({
   catalogs: 0,
   words: ["--log", url],
-  prepare: (copy) => cpSync(data, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() }),
+  // The copy cannot see its original's directory, as on another machine.
+  prepare: (copy) =>
+    cpSync(data, copy, {
+      recursive: true,
+      filter: (path) => !statSync(path).isSocket() && !path.endsWith("last-path"),
+    }),
 });
 
 const order = ({ url }: Market, key?: string) =>

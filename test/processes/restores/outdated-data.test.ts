@@ -63,11 +63,14 @@ test("a market refuses to start from a data directory that lacks orders which it
   await createOutdatedSnapshot(market);
 
   await t.test("a copy does not start beside its original, even without the archive", async () => {
+    refuseCopyBesideOriginal(market.file("snapshot"));
+    // Without their marker, these are no samples.
+    for (const data of [market.data, market.file("snapshot")]) rmSync(join(data, "sample"));
     const { code, stderr } = await bazaar("up", "--data", market.file("snapshot"), "--port", "0");
     assert.equal(code, 2);
     assert.match(stderr, /snapshot is a copy of .*--staging.*rename or delete/s);
     symlinkSync(market.data, market.file("link"));
-    await refuseCopyBesideOriginal(market.file("link"));
+    refuseCopyBesideOriginal(market.file("link"));
   });
 
   await t.test(
@@ -148,14 +151,11 @@ fullTest(
     const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
     await waitUntilArchiveCaughtUp(market);
     await market.stop();
-    // The copy cannot see its original, as on another machine.
-    renameSync(market.data, market.file("away"));
     const copy = await startMarket(t, {
       standalone: true,
       words: ["--archive", archive],
-      prepare: (data) => cpSync(market.file("away"), data, { recursive: true }),
+      prepare: (data) => cpSync(market.data, data, { recursive: true }),
     });
-    renameSync(market.file("away"), market.data);
     await market.up({ standalone: true });
     for (const each of [copy, copy, market, market, market, market]) await placeOrder(each);
     await waitUntilArchiveCaughtUp(copy);
