@@ -4,6 +4,7 @@ import { quorumStatusOf } from "../../src/health/majority.ts";
 import type { StateComparison } from "../../src/processes/replica/state-comparison.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import { type PromiseName, type PromiseVerdict, promiseNames } from "../../src/ui/model/frames.ts";
+import { plural } from "../../src/ui/shared/format.ts";
 import type { CheckerRule } from "../check/verdict.ts";
 
 /** Maps a checker rule to the promise that it verifies. Unlisted rules belong to `linearizable`. */
@@ -67,25 +68,14 @@ export interface ShopperFindings {
   readonly mismatches: readonly Contradiction[];
 }
 
-const formatCount = (count: number, what: string): string => `${count.toLocaleString("en-US")} ${what}`;
-
 export function judgePromises(findings: ShopperFindings): readonly PromiseVerdict[] {
   const { operations, orders, reads, verified, repeated, failed, errors, gapMs, states } = findings;
   const judged = (count: number, evidence: string) => ({ isJudged: count > 0, evidence });
   const evidence = {
-    durable: judged(
-      verified,
-      `${formatCount(verified, "orders")} were found again, as they had been confirmed`,
-    ),
-    "exactly-once": judged(
-      repeated,
-      `${formatCount(repeated, "orders")} were sent again, and got the same answer`,
-    ),
-    "never-oversold": judged(orders, `${formatCount(orders, "orders")} on stock that was never below zero`),
-    linearizable: judged(
-      reads,
-      `${formatCount(operations, "operations")} in one order that explains every answer`,
-    ),
+    durable: judged(verified, `${plural(verified, "order")} were found again, as they had been confirmed`),
+    "exactly-once": judged(repeated, `${plural(repeated, "order")} were sent again, and got the same answer`),
+    "never-oversold": judged(orders, `${plural(orders, "order")} on stock that was never below zero`),
+    linearizable: judged(reads, `${plural(operations, "operation")} in one order that explains every answer`),
     identical: judged(
       states.kind === "equal" ? 1 : 0,
       states.kind === "equal"
@@ -98,7 +88,7 @@ export function judgePromises(findings: ShopperFindings): readonly PromiseVerdic
     ),
     honest: judged(
       failed,
-      `${formatCount(failed, "requests")} failed, and each was carried out once or not at all`,
+      `${plural(failed, "request")} failed, and each was carried out once or not at all`,
     ),
   } as const satisfies Record<PromiseName, unknown>;
   const broken = new Map<PromiseName, string>();
@@ -111,7 +101,7 @@ export function judgePromises(findings: ShopperFindings): readonly PromiseVerdic
   if (errors > 0)
     broken.set(
       "available",
-      `${formatCount(errors, "requests")} of clients failed although a majority and all front-ends worked.`,
+      `${plural(errors, "request")} of clients failed although a majority and all front-ends worked.`,
     );
   if (states.kind === "different") {
     const hashes = states.hashes.map(({ name, hash }) => `${name} has ${hash}`);
@@ -124,7 +114,7 @@ export function judgePromises(findings: ShopperFindings): readonly PromiseVerdic
       return {
         name,
         verdict: "broken",
-        evidence: formatCount(operations, "operations"),
+        evidence: plural(operations, "operation"),
         judgedAt: findings.at,
         history,
       };

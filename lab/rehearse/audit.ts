@@ -4,6 +4,7 @@
  * did with each.
  */
 import type { Item, Order } from "../../src/client/types.ts";
+import { sum } from "../../src/market/money/allocation/line-shares.ts";
 
 export interface Payment {
   readonly reference: string;
@@ -45,8 +46,6 @@ export type Audit = ReturnType<typeof auditRehearsal>;
 
 const ownStock = ({ uses, ownQuantity, quantity }: ItemStock): number | undefined =>
   uses === undefined ? quantity : ownQuantity;
-
-const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
 
 /** Returns the balance of each item with stock of its own: `before` + `restocked` = `sold` + `left`. */
 function auditUnits({ before, after, orders, changes }: AuditEvidence, problems: string[]) {

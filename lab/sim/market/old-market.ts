@@ -1,3 +1,7 @@
+/**
+ * A market whose rules are older than any that are served, opened while one replica is dead. It must adopt newer rules
+ * without that replica, and serve nothing before.
+ */
 import { oldestServedRules } from "../../../src/market/versions.ts";
 import { serviceFrames } from "../../../src/protocol/service.ts";
 import { foundingRulesByMachine } from "../modules/known-rules.ts";

@@ -1,3 +1,10 @@
+/**
+ * In a quarter of the simulated runs, the market also has linked items (bundles, variants and locations; see shop.ts),
+ * with clients of their own. Every run checks that all units of every item are accounted for at every location.
+ *
+ * The feature's own tests cover what is not simulated: sell orders, stocktakes, and a variant that joins or leaves a
+ * product with limits.
+ */
 import { type ItemDefinition, toStockFields } from "../../../../src/market/definition/definition.ts";
 import { type Simulation, shareOfSeeds, toUses } from "../../../sim/market/simulated-feature.ts";
 import { createCustomers } from "./customers.ts";
