@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { basename } from "node:path";
 import { findItem, named, tick } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
+import { lastPathFile } from "../../src/cli/startup/copied-data.ts";
 import { webhooksTable } from "../../src/features/webhooks/tables.ts";
 import { present } from "../../src/lib/assert.ts";
 import { orderNumber } from "../../src/lib/units.ts";
@@ -130,7 +131,8 @@ export function embeddedSite(root: string, archive: string): Site {
     },
     async copy() {
       const site = embeddedSite(root, archive);
-      cpSync(data, site.data, { recursive: true });
+      // The copy cannot see its original's directory, as on another machine.
+      cpSync(data, site.data, { recursive: true, filter: (path) => !path.endsWith(lastPathFile) });
       const putBack = async (): Promise<void> => {
         rmSync(data, { recursive: true });
         renameSync(site.data, data);

@@ -307,7 +307,13 @@ test("files that were put back start only with their archive, or if the operator
   mkdirSync(world.archive);
   assert.match(await up(snapshot), /has nothing of this market/, "an empty mount point");
   assert.equal(await up(world.copy(snapshot), [], temporaryDirectory(t)), "started", "another --archive");
+  const saved = world.copy(market);
   assert.equal(await up(market), "started", "the files that ran last");
+  // Like `cp`, this overwrites the files in place.
+  for (const name of ["start.json", "identity"].map((note) => join("archive-notes", note)))
+    writeFileSync(join(market.path, name), readFileSync(join(saved.path, name)));
+  assert.match(await up(market), /were copied/, "older files, copied over the newer ones");
+  assert.equal(await up(market, [id]), "started");
   renameSync(market.path, `${market.path}-moved`);
   assert.equal(await up({ ...market, path: `${market.path}-moved` }), "started", "renamed files");
 

@@ -4,15 +4,14 @@
  * a history's *sales* (orders, shipments, refunds and the like): all of them (`ID`), or those up to a log index (`ID@INDEX`).
  */
 
-import { isDeepStrictEqual } from "node:util";
-import { readStartNote, writeStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
+import { writeStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
 import { changeWarning, withdrawChangeWarnings } from "../../storage/archive/comparison/other-changes.ts";
 import { recordFinding, warningForFinding } from "../../storage/archive/comparison/record-findings.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
 import {
   deleteArchiveNotes,
-  ensureFilesId,
   openArchiveNotes,
+  renewFilesId,
 } from "../../storage/archive/shipping/local-notes.ts";
 import { storeAccepted } from "../survey/accepted-losses.ts";
 import type { Survey } from "../survey/survey.ts";
@@ -63,11 +62,8 @@ export async function recordStart(
 
 /** Tells `doctor` and the next start which archive and which files this start has used. Rejects with `ArchiveFailure`. */
 export async function noteStart(data: string, location: string, ignored: readonly string[]): Promise<void> {
-  const [notes, note] = [
-    openArchiveNotes(data),
-    { location, ignored, data, filesId: await ensureFilesId(data) },
-  ];
-  if (!isDeepStrictEqual(await readStartNote(notes), note)) await writeStartNote(notes, note);
+  const filesId = await renewFilesId(data);
+  await writeStartNote(openArchiveNotes(data), { location, ignored, data, filesId });
 }
 
 /**

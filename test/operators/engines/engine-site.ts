@@ -11,6 +11,7 @@ import { call, dataOf } from "../../../lab/harness/http.ts";
 import { Market } from "../../../lab/harness/market.ts";
 import { bazaar } from "../../../lab/harness/processes.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
+import { lastPathFile } from "../../../src/cli/startup/copied-data.ts";
 import type { components } from "../../../src/client/api.generated.ts";
 import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
 import { operatorToken, recoveryTimeoutMs } from "../../processes/disposable-hosts.test-support.ts";
@@ -140,7 +141,8 @@ export async function engineSite(t: TestContext, databases: Databases): Promise<
         const copyName = randomName();
         const site = siteNamed(copyName);
         await databases.copy(name, copyName);
-        cpSync(data, site.data, { recursive: true });
+        // The copy cannot see its original's directory, as on another machine.
+        cpSync(data, site.data, { recursive: true, filter: (path) => !path.endsWith(lastPathFile) });
         const putBack = async (): Promise<void> => {
           await databases.drop(name);
           await databases.copy(copyName, name);

@@ -27,10 +27,9 @@ export const identifyFiles = (data: string): Promise<string | undefined> =>
     () => undefined,
   );
 
-/** Like `identifyFiles`, but first creates the note if it is missing. */
-export async function ensureFilesId(data: string): Promise<string | undefined> {
-  if ((await identifyFiles(data)) === undefined)
-    await openArchiveNotes(data).put(identityKey, new Uint8Array(0));
+/** Gives the directory a new id. Otherwise older files that are copied over it would inherit the id that they expect. */
+export async function renewFilesId(data: string): Promise<string | undefined> {
+  await openArchiveNotes(data).put(identityKey, new Uint8Array(0));
   return await identifyFiles(data);
 }
 
