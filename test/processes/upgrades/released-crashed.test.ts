@@ -22,7 +22,12 @@ import {
   waitForNewestRules,
 } from "../released.test-support.ts";
 
-const formats = Array.from({ length: 13 }, (_, i): ReleasedFormat => `${i + 1}-crashed`);
+const formats = Array.from({ length: 14 }, (_, i): ReleasedFormat => `${i + 1}-crashed`);
+/** Their rules decide the recorded requests as those of formats 3 and 12 do, so only the full depth starts them. */
+const repetitiveFormats: readonly ReleasedFormat[] = ["4-crashed", "11-crashed"];
+const previousFormat: ReleasedFormat = "13-crashed";
+/** The rules of the formats that are newer than the previous release. */
+const newerRules: Readonly<Partial<Record<ReleasedFormat, number>>> = { "14-crashed": 16 };
 const replicas = ["order-1", "order-2", "order-3"];
 
 function open(t: TestContext, format: ReleasedFormat, damage: (data: string) => void): Promise<Market> {
@@ -52,6 +57,8 @@ for (const format of formats) {
     );
   });
 
+  if (!isFullDepth && repetitiveFormats.includes(format)) continue;
+
   test(`format ${format} answers as its release did, with one database behind the log, one lost, and one replica missing`, async (t) => {
     const lock = { release: (): void => undefined };
     const market = await open(t, format, (data) => {
@@ -60,9 +67,10 @@ for (const format of formats) {
       Object.assign(lock, lockDirectory(join(data, "order-3")));
     });
     await assertRecordedReplies(market, format);
-    assert.deepEqual(await replicaRulesVersions(market), [oldestServedRules, oldestServedRules]);
+    const rules = newerRules[format] ?? oldestServedRules;
+    assert.deepEqual(await replicaRulesVersions(market), [rules, rules]);
     assert.equal(await market.findReplicaDifferences("--deep"), "");
-    if (!isFullDepth && format !== formats[0] && format !== formats.at(-1)) return;
+    if (!isFullDepth && format !== formats[0] && format !== previousFormat) return;
 
     await market.killAndKeepDown("order-3");
     lock.release();

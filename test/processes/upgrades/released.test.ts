@@ -14,6 +14,7 @@ import { featureMetrics } from "../../../src/api/routes/index.ts";
 import { latestRules } from "../../../src/app/schema.ts";
 import { acceptedFlags, ignoredFlags } from "../../../src/cli/arguments/parse.ts";
 import * as client from "../../../src/client/index.ts";
+import { oldestServedRules } from "../../../src/market/versions.ts";
 import { metricFamilies } from "../../../src/protocol/metrics.ts";
 import { isFullDepth, startMarket, temporaryDirectory } from "../market.test-support.ts";
 import {
@@ -65,6 +66,7 @@ const allReleases: readonly Release[] = [
     timeline: "7db64fce3c03f4925d81b0c1b5f32a4e/4928c976c11a2d44aa56000000000031",
   },
   { format: 13, rules: 15, hasArchive: true, flags: ["--card-refunds", "staff"] },
+  { format: 14, rules: 16, hasArchive: true },
 ];
 
 /** A format's second folder needs the full depth. */
@@ -138,7 +140,7 @@ async function testReleasedDataDirectory(t: TestContext, release: Release): Prom
       },
     );
 
-  if (format === 13)
+  if (format === 13 || format === 14)
     await t.test("a replica that has rebuilt its database exports the same orders as the release", () =>
       assertExportMatchesRelease(market, format, "order-1"),
     );
@@ -150,7 +152,8 @@ async function testReleasedDataDirectory(t: TestContext, release: Release): Prom
       assert.equal((await call(`${market.url}/orders/0`, { token: keys.revoked })).status, 401);
     });
 
-  if (release !== releases.at(-1)) return;
+  const isPreviousRelease = rules === oldestServedRules;
+  if (!isPreviousRelease) return;
 
   await t.test(
     "all routes, subcommands, flags, metrics and client methods of the previous release still exist",
