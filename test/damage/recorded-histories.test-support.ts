@@ -21,7 +21,7 @@ const readFrozen = (name: string): readonly Uint8Array[] =>
 export const recordedHistories = {
   shop: () => entriesOf(readRecordings()),
   upgrades: () => readFrozen("upgrades"),
-  "rules 15": () => readFrozen("rules-15"),
+  "rules 16": () => readFrozen("rules-16"),
 };
 
 const groupCount = 200;

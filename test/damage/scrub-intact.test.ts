@@ -44,8 +44,8 @@ for (const archive of globSync("*/data.tar.gz", { cwd: released }))
 
 for (const name of byDepth<(keyof typeof recordedHistories)[]>(
   ["upgrades"],
-  ["upgrades", "rules 15"],
-  ["upgrades", "rules 15", "shop"],
+  ["upgrades", "rules 16"],
+  ["upgrades", "rules 16", "shop"],
 ))
   test(`scrubs find no problem while the history "${name}" is written between their transactions`, () => {
     const { database, writeGroup } = replayInto(scratch.file, recordedHistories[name]());

@@ -35,7 +35,7 @@ test("writes, scrubs and pages of the feed prepare no more statements as the his
     reader.close();
   }
 
-  const { database, writeGroup } = replayInto(scratch.file, recordedHistories["rules 15"]());
+  const { database, writeGroup } = replayInto(scratch.file, recordedHistories["rules 16"]());
   for (let group = 0; group < 40; group++) writeGroup();
   const young = repeatedBy(scrubFile);
   assert.deepEqual(
