@@ -26,7 +26,14 @@ const items = ["A", "B"].map(
 const [a, b] = items.map((item) => formatExportedCell(item, "here"));
 
 async function planImport(text: string, itemsMax = 10): Promise<ImportPlan> {
-  const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2, job: testJob() });
+  // Unless it is named, a column "product" is a question.
+  const named = /^.*,product\n/.test(text) && { userColumnMapping: new Map([["product", ["product"]]]) };
+  const file = await openItemFile(Buffer.from(text), {
+    currency: "USD",
+    decimals: 2,
+    job: testJob(),
+    ...named,
+  });
   assert.ok(!Array.isArray(file));
   const options = { job: testJob(), market: "here", maxStock: 100, decimals: 2, itemsMax, areItemsNew: true };
   const lookup = lookupWithoutSources(async () => [...items]);

@@ -287,13 +287,13 @@ test("hold requests since the last change of metadata get their first replies ag
       }
   advanceClock(world, 702);
   await sendRequest(world, "PATCH", "/stocks/BoarCo", { retired: true });
-  let refunds = 0;
+  const reasons: unknown[] = [];
   for (const path of paths) {
     const late = await world.post(`${path}/confirm`, { ifExpired: "retake", reference: "late" });
-    if (statusAndReason(late)[1] === "refund-due") refunds++;
+    if (late.status !== 200) reasons.push(statusAndReason(late)[1]);
   }
-  // Four holds of the retired item cannot be taken again, and four were confirmed with another payment.
-  assert.equal(refunds, 8);
+  // Four holds were confirmed with another reference, and four of the retired item cannot be taken again.
+  assert.deepEqual(reasons.sort(), [...Array(4).fill("payment-in-doubt"), ...Array(4).fill("refund-due")]);
   for (const repeat of repeats) await repeat();
   advanceClock(world, 24 * 60 * 60 + 1);
   for (const repeat of repeats) await repeat();

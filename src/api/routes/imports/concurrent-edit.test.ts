@@ -39,6 +39,8 @@ for (const [heading, field] of Object.entries(fields))
     market.submit = (commands) => atPoint() ?? submit(commands);
     market.rows = (query, at) => atPoint() ?? rows(query, at);
 
+    const columns = heading === "product" ? "column=product%3Dproduct&" : "";
+    const withColumns = (query: string): string => `?${columns}${query}`;
     let serial = 0;
     /** Returns how the import and the edit have ended, or undefined if the import has fewer points. */
     async function race(point: number, other: typeof field): Promise<string | undefined> {
@@ -48,8 +50,9 @@ for (const [heading, field] of Object.entries(fields))
       );
       await importSuccessfully(world, `name,sku,price,quantity\n${name},M${serial},0.01,5`);
       const file = (n: number): string => `name,${heading},topic\n${name},${field.cell(n)},G${n}`;
-      await importSuccessfully(world, file(before));
-      const { previewId } = (await postImport(world, file(imported), "?dryRun=true")).body.data as never;
+      await importSuccessfully(world, file(before), withColumns("similar=new"));
+      const { previewId } = (await postImport(world, file(imported), withColumns("dryRun=true"))).body
+        .data as never;
       let [passed, isEdited] = [0, undefined as boolean | undefined];
       atPoint = () => {
         if (passed++ !== point) return;
@@ -57,7 +60,7 @@ for (const [heading, field] of Object.entries(fields))
         const { replies } = submit([encodeCommand({ kind: "edit-item", id, item, ...other.edit(edited) })]);
         isEdited = decodeReply(replies[0] as Uint8Array).kind !== "refused";
       };
-      const { error } = (await postImport(world, file(imported), `?preview=${previewId}`)).body;
+      const { error } = (await postImport(world, file(imported), withColumns(`preview=${previewId}`))).body;
       atPoint = () => {};
       if (isEdited === undefined) return undefined;
 

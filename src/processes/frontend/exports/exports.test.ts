@@ -20,8 +20,8 @@ async function fetchExport(path: string): Promise<string> {
   return text;
 }
 
-const importText = async (body: string): Promise<Record<string, number>> => {
-  const reply = await fetch(`${world.url}/stocks/import?similar=new`, { method: "POST", body });
+const importText = async (body: string, answers = ""): Promise<Record<string, number>> => {
+  const reply = await fetch(`${world.url}/stocks/import?similar=new${answers}`, { method: "POST", body });
   const { data, error } = (await reply.json()) as { data: Record<string, number>; error?: object };
   assert.equal(error, undefined, JSON.stringify(error));
   return data;
@@ -44,7 +44,9 @@ test("importing an edited item export applies only the edits", async () => {
     /^(FishCo,.*?),[\d.]+,(\d+),/m,
     (_, start, stock) => `${start},20,${Number(stock) + 5},`,
   );
-  assert.deepEqual([(await importText(edited)).changed, (await importText(edited)).changed], [1, 0]);
+  assert.equal((await importText(edited)).changed, 1);
+  await assert.rejects(importText(edited), /Was that this edit/);
+  assert.equal((await importText(edited, "&answer=applied%3Dyes")).changed, 0);
   const { quantity, price } = (await world.get("/stocks/FishCo")).body.data;
   assert.deepEqual([quantity, price], [before + 5, 20]);
 });

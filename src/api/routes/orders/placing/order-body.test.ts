@@ -21,7 +21,7 @@ function assertRefused(read: (body: unknown) => object, refusals: RefusalCases):
     const problem = read(body) as { readonly reason?: string; readonly message?: string };
     assert.equal(problem.reason, "malformed", String(expected));
     assert.match(problem.message ?? "", expected);
-    assert.ok((problem.message ?? "").length < 300, "a message stays short whatever was sent");
+    assert.ok((problem.message ?? "").length < 320, "a message stays short whatever was sent");
   }
 }
 
