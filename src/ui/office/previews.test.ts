@@ -266,6 +266,8 @@ async function drawOrder(shop: Shop, seed: number, seen: Set<string>): Promise<(
       exchange: returning,
       refund: {
         refundMinor: amount,
+        // The dialog always says how a refund is paid.
+        paidElsewhere: false,
         ...pick([{}, { of: "shipping" }, { of: "goods" }, { line: 0 }] as const),
       },
       reversal: { refundId },
