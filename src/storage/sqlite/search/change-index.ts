@@ -15,7 +15,6 @@ import { type JournalChange, schema } from "../../../app/schema.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { type ChangesFilter, mergeByPosition } from "../../../market/state/changes-page.ts";
 import { linePartsOf } from "../../../market/tables/order-line.ts";
-import type { OrderRow } from "../../../market/tables/rows.ts";
 import { itemsSoldWithoutShipping } from "../../store/order-matches.ts";
 import { isBlockDamage } from "../indexes/block-checksums.ts";
 import type { FindOrders } from "../indexes/order-finder.ts";
@@ -34,20 +33,20 @@ export const hashOfPrice = (item: number): number => hashOfItem(item + 3 * 2 ** 
 export const hashOfUse = (item: number, shippingMissed: boolean): number =>
   hashOfItem(item + (shippingMissed ? 2 : 1) * 2 ** 32);
 
-const hashesOfOrder = (order: OrderRow): readonly number[] =>
-  order.lines.flatMap((line, i) => {
-    const missed = itemsSoldWithoutShipping(order, line, i);
-    return linePartsOf([line]).map(({ id }) => hashOfUse(id, missed.includes(id)));
-  });
-
 /** The hashes under which a row is indexed. A change of an item's price is also listed with those of its stock. */
 export function hashesOfRow({ changes }: ChangeRow): readonly number[] {
-  return (changes as readonly JournalChange[]).flatMap((change) => {
+  const hashes: number[] = [];
+  for (const change of changes as readonly JournalChange[]) {
+    for (const { id } of schema.movements(change)) hashes.push(hashOfItem(id));
     const repriced = schema.kindOfChange(change).repricedItem?.(change);
-    const hashes = schema.movements(change).map(({ id }) => hashOfItem(id));
-    if (change.kind === "order-placed") return [...hashes, ...hashesOfOrder(change.order)];
-    return repriced === undefined ? hashes : [...hashes, hashOfItem(repriced), hashOfPrice(repriced)];
-  });
+    if (repriced !== undefined) hashes.push(hashOfItem(repriced), hashOfPrice(repriced));
+    if (change.kind !== "order-placed") continue;
+    for (const [i, line] of change.order.lines.entries()) {
+      const missed = itemsSoldWithoutShipping(change.order, line, i);
+      for (const { id } of linePartsOf([line])) hashes.push(hashOfUse(id, missed.includes(id)));
+    }
+  }
+  return hashes;
 }
 
 export interface Stretch {
