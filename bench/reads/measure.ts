@@ -18,8 +18,11 @@ export interface Cost {
 
 type Round = Omit<Cost, "firstMs"> & { readonly totalMs: number };
 
-/** A round repeats a read until it has used `roundMs`. Rounds end early when one shop has used `readMs` for the read. */
-const effort = { rounds: 15, roundMs: 5, readMs: 300 } as const;
+/**
+ * A round repeats a read until it has used `roundMs`. Rounds end early when one shop has used `readMs` for the read.
+ * All of a market's threads are charged, so the rounds must outlast a burst of compiling or collecting.
+ */
+const effort = { rounds: 60, roundMs: 5, readMs: 300 } as const;
 /** A market begins a routine scrub a minute after its start, which would be charged to the reads. */
 const restartAfterMs = 45_000;
 
