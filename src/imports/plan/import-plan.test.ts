@@ -27,7 +27,9 @@ const [a, b] = items.map((item) => formatExportedCell(item, "here"));
 
 async function planImport(text: string, itemsMax = 10): Promise<ImportPlan> {
   // Unless it is named, a column "product" is a question.
-  const named = /^.*,product\n/.test(text) && { userColumnMapping: new Map([["product", ["product"]]]) };
+  const named = /^.*,product\n/.test(text) && {
+    userColumnMapping: new Map([["product", ["product"]] as const]),
+  };
   const file = await openItemFile(Buffer.from(text), {
     currency: "USD",
     decimals: 2,
