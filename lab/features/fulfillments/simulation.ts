@@ -10,6 +10,7 @@ import { assert } from "../../../src/lib/assert.ts";
 import { type ItemDefinition, toStockFields } from "../../../src/market/definition/definition.ts";
 import type { Sender } from "../../sim/market/clients.ts";
 import { isBlockedByImport, replyPosition } from "../../sim/market/retried-write.ts";
+import { hasRollingUpgrade } from "../../sim/market/rolling-upgrade.ts";
 import {
   type Participant,
   type Simulation,
@@ -80,12 +81,14 @@ const furtherSituations = {
  * The seeds whose runs may include a mail-order shop. Runs with linked items, scarce goods, API keys or
  * sale dates never do. With sale dates, the simulated clocks may be off by more than the period that the shop's sales
  * report covers.
+ * Nor do runs with a rolling upgrade, because the model knows only the newest rules of taxes and movements.
  */
 const drawsMailOrderShop = shareOfSeeds(0.35, 0x73_686987);
 
 export const hasMailOrderShop = (seed: number): boolean =>
-  ![hasLinkedItems, seedUsesApiKeys, hasSaleDates, sellsScarceGoods].some((has) => has(seed)) &&
-  drawsMailOrderShop(seed);
+  ![hasLinkedItems, seedUsesApiKeys, hasSaleDates, sellsScarceGoods, hasRollingUpgrade].some((has) =>
+    has(seed),
+  ) && drawsMailOrderShop(seed);
 
 const items = shopItemNames.map((name): ItemDefinition => {
   const { priceMinor, stock = {}, uses, isHandedOver, maxPerCustomer } = shopItems[name];
