@@ -6,6 +6,7 @@ import { type TestContext, test } from "node:test";
 import { call } from "../../../lab/harness/http.ts";
 import type { Market, MarketOptions } from "../../../lab/harness/market.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
+import { lastPathFile } from "../../../src/cli/startup/copied-data.ts";
 import { internalHost, PortAllocator } from "../../../src/lib/net/port-blocks.ts";
 import { closeServer, listen, portOf } from "../../../src/lib/net/server-socket.ts";
 import type { HostRecord } from "../../../src/processes/supervisor/data-directory/host-record.ts";
@@ -46,7 +47,7 @@ const copyOf = ({ data }: Market, url: string): MarketOptions => ({
   prepare: (copy) =>
     cpSync(data, copy, {
       recursive: true,
-      filter: (path) => !statSync(path).isSocket() && !path.endsWith("last-path"),
+      filter: (path) => !statSync(path).isSocket() && !path.endsWith(lastPathFile),
     }),
 });
 
