@@ -72,8 +72,8 @@ export function judgePromises(findings: ShopperFindings): readonly PromiseVerdic
   const { operations, orders, reads, verified, repeated, failed, errors, gapMs, states } = findings;
   const judged = (count: number, evidence: string) => ({ isJudged: count > 0, evidence });
   const evidence = {
-    durable: judged(verified, `${plural(verified, "order")} were found again, as they had been confirmed`),
-    "exactly-once": judged(repeated, `${plural(repeated, "order")} were sent again, and got the same answer`),
+    durable: judged(verified, `${plural(verified, "order")} found again, as confirmed`),
+    "exactly-once": judged(repeated, `${plural(repeated, "order")} sent again, with the same answer`),
     "never-oversold": judged(orders, `${plural(orders, "order")} on stock that was never below zero`),
     linearizable: judged(reads, `${plural(operations, "operation")} in one order that explains every answer`),
     identical: judged(
