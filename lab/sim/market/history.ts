@@ -228,7 +228,7 @@ export function createMarketRun(
     await stopClients();
     const unfinished = (): string => participants.flatMap((each) => each.unfinished?.() ?? []).join("\n");
     await world.runUntil("all clients finish", recoveryTimeoutMs, () => unfinished() === "", unfinished);
-    await waitUntil("an upgraded market adopts the new rules", () => upgrade?.isSettled ?? true);
+    await waitUntil("an upgraded market adopts the new rules", () => upgrade?.hasNewRules() ?? true);
     await waitUntil("all replicas reach the same state", () => replicasAgree());
     await verifyStoredStates();
     await readEverything();
@@ -236,6 +236,7 @@ export function createMarketRun(
 
   function stopClients(): Promise<void> {
     clients.isStopped = true;
+    upgrade?.finish(nemesis);
     return waitUntil("no order is in flight", () => clients.isIdle);
   }
 

@@ -25,9 +25,8 @@ export function prepareRollingUpgrade(cluster: SimCluster) {
     if (installed.delete(machine)) olderRulesByMachine.delete(machine);
   };
 
-  function adoptedRules(): readonly number[] {
-    return cluster.replicas.flatMap(({ process }) => process.running?.status().rules ?? []);
-  }
+  const adoptedRules = (): readonly number[] =>
+    cluster.replicas.flatMap(({ process }) => process.running?.status().rules ?? []);
 
   return {
     /** Upgrades one process after another, in a drawn order, until the faults end. */
@@ -52,6 +51,14 @@ export function prepareRollingUpgrade(cluster: SimCluster) {
       upgradeNext();
     },
 
+    /** Restarts the processes that are still old, because some clients' requests wait for the new rules. */
+    finish(nemesis: Nemesis): void {
+      for (const machine of cluster.machines.filter(isOld)) {
+        installed.add(machine);
+        nemesis.kill(machine);
+      }
+    },
+
     /** Call this when a replica reports that it leads. */
     onElected(): void {
       const { machines } = cluster;
@@ -59,10 +66,7 @@ export function prepareRollingUpgrade(cluster: SimCluster) {
         coverage.reached("a leader was elected among mixed versions");
     },
 
-    /** Whether the market has the current rules, or must not adopt them because an old process is left. */
-    get isSettled(): boolean {
-      return cluster.machines.some(isOld) || adoptedRules().includes(latestRules);
-    },
+    hasNewRules: (): boolean => adoptedRules().includes(latestRules),
   };
 }
 
