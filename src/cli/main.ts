@@ -13,7 +13,7 @@ import { askSupervisorOrThrow } from "../processes/supervisor/control/control-cl
 import { readCourseClusterFile } from "../processes/supervisor/data-directory/data-directory.ts";
 import { followSuccessors } from "../processes/supervisor/data-directory/successor.ts";
 import { isDiskFull } from "../replication/wal/disk-full.ts";
-import { findOtherMarket, usesFolderShop } from "./arguments/folder-settings.ts";
+import { findOtherMarket, unnamedSettingsNotice, usesFolderShop } from "./arguments/folder-settings.ts";
 import { helpText } from "./arguments/help-text.ts";
 import { isInstalledPackage, npmBannerWarning } from "./arguments/invocation.ts";
 import {
@@ -89,6 +89,8 @@ async function run(words: readonly string[]): Promise<ExitCode> {
         for (const warning of misspeltVariableWarnings(process.env)) process.stderr.write(`${warning}\n`);
       const stated = await resolveFlags(parsed, process.env);
       warnAboutNpmBanner(parsed);
+      const notice = unnamedSettingsNotice(stated.settings);
+      if (notice !== undefined) process.stderr.write(`${notice}\n`);
       const otherMarket = await findOtherMarket(stated.settings);
       if (otherMarket !== undefined) process.stderr.write(`Warning: ${otherMarket.warning}\n`);
       actAsMarketUser(parsed, stated.flags);

@@ -66,6 +66,15 @@ export function describingSettingsFile(settings: readonly EffectiveSetting[]): s
   return named ? String(named) : undefined;
 }
 
+/** Says what a command takes from a settings file that nobody has named, apart from its data directory. */
+export function unnamedSettingsNotice(settings: readonly EffectiveSetting[]): string | undefined {
+  const { source, origin: file } = settingNamed(settings, "config") ?? {};
+  const taken = settings.flatMap(({ name, origin }) =>
+    name !== "data" && origin?.startsWith(`${file}, line`) ? `--${name}` : [],
+  );
+  return source === "file" && taken.length > 0 ? `Taking ${taken.join(", ")} from ${file}.` : undefined;
+}
+
 /** Finds another market in the default directory, from which the folder's settings lead away. */
 export async function findOtherMarket(
   settings: readonly EffectiveSetting[],

@@ -1,6 +1,7 @@
 /**
  * Keeps simulated buyers and faults out of a *real shop*: a market that requires keys, or that was not made from a
- * built-in definition. A published protocol is none. The commands call these checks unless they have `--real-shop`.
+ * built-in definition. A published protocol is none, and neither is a staging copy. The commands call these checks
+ * unless they have `--real-shop`.
  */
 import { type CommandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { isBuiltinMarket } from "../../market/definition/builtin-markets.ts";
@@ -28,9 +29,9 @@ export const realShopFailure = (
 /** Throws `CommandFailure` if the data directory is a real shop's. It reads only files, so paused processes do not matter. */
 export function refuseRealShopIn(directory: string, harm: keyof typeof harms): void {
   const cluster = readClusterFile(directory);
-  if (cluster === undefined || (cluster.kind === "valid" && cluster.file.engine === "course")) return;
-  const market = cluster.kind === "valid" ? cluster.file.market : undefined;
-  if (market === undefined || !isBuiltinMarket(market)) throw realShopFailure(directory, "own", harm);
+  const file = cluster?.kind === "valid" ? cluster.file : undefined;
+  if (cluster === undefined || file?.engine === "course" || file?.isStaging) return;
+  if (file === undefined || !isBuiltinMarket(file.market)) throw realShopFailure(directory, "own", harm);
   if ((readAccessFile(directory) ?? "open") !== "open") throw realShopFailure(directory, "keys", harm);
 }
 

@@ -48,13 +48,20 @@ test("every command in a shop's folder means the market that bazaar.json names",
     [await archiveOf(""), await archiveOf("--data ./live/"), await archiveOf("--data data")],
     [second, second, null],
   );
+  assert.doesNotMatch(await stderrOf("bazaar config --next --config bazaar.json"), /Taking/);
 
   rmSync(join(folder.directory, "data"), { recursive: true });
-  await folder.run(`cd .. && bazaar up --data shop/live --standalone`, "bazaar archive copy");
+  assert.match(
+    await folder.run("cd .. && bazaar up --data shop/live --standalone"),
+    /^Taking --archive from \S+\/shop\/bazaar.json\.$/m,
+  );
+  await folder.run("bazaar archive copy");
   assert.ok(existsSync(second));
   assert.doesNotMatch(await folder.run("bazaar status"), /Warning: This command/);
   await folder.run("bazaar restore shop.bak --staging");
   assert.ok(existsSync(join(folder.directory, "data/cluster.json")));
+  assert.match(await stderrOf("bazaar kill leader"), /counts as a real shop/);
+  assert.match(await stderrOf("bazaar kill leader --data data"), /No market is running/);
 
   writeSettings('{ "data": "live');
   assert.match(await stderrOf("bazaar status"), /"data" cannot be read from bazaar.json/);
