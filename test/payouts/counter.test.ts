@@ -1,6 +1,6 @@
 /**
  * Drawn histories of a shop that takes cards, cash and transfers. The judge is counter-books.ts. The laws:
- * 1. For each method, the cash book's rows add up to what the till or the bank account has gained.
+ * 1. For each method, the cash book's rows add up to what the till or the bank account has gained. The payments export has their total.
  * 2. The provider should hold the charge, less the money outside it.
  * 3. A known balance equals the books, once the provider has refunded what it names. Whatever is owed is listed.
  * 4. No program pays more than is due. So it pays nothing twice, and nothing that staff have handed over.
@@ -208,6 +208,14 @@ class History {
     );
     for (const [method, gain] of Object.entries({ ...this.staff.books.gains, unspecified: 0 }))
       assert.equal(sum(rows.map((row) => (row.method === method ? row.amountMinor : 0))), gain, method);
+    const url = `${this.#stage.shop.world.url}/orders?format=csv&payments=true&since=${since}&until=${until}`;
+    const [headings = [], ...lines] = (await (await fetch(url)).text())
+      .split("\r\n")
+      .map((line) => line.split(","));
+    const elsewhere = lines.map((cells) =>
+      Math.round(100 * Number(cells[headings.indexOf("paid_elsewhere")] ?? 0)),
+    );
+    assert.equal(sum(elsewhere), sum(Object.values(this.staff.books.gains)), "the export's paid_elsewhere");
   }
 
   async #change({ kind, item, amount, method }: Act): Promise<unknown> {

@@ -62,6 +62,21 @@ test("the sales report and the payments export count each payment and refund on 
     ["-25.95", "-25", "-10"],
   );
   assert.deepEqual(await exported(4), []);
+
+  world.market.wallClock = Date.parse(day(5));
+  await ok("POST /orders", { ...bodyWithLines({ Cap: 3 }), paid: "elsewhere" });
+  const closedDay = await exported(5);
+  world.market.wallClock = Date.parse(day(6));
+  await ok("POST /orders/3/return", { lines: one });
+  await ok("POST /orders/3/movements", { amountMinor: -1000, method: "cash" });
+  await ok("POST /orders/3/movements", { amountMinor: -1000, method: "bank", formerMethod: "cash" });
+  await ok("POST /orders/3/movements", { amountMinor: 400, method: "bank", correction: true });
+  assert.deepEqual(await exported(5), closedDay, "money that goes out later leaves the payment's row alone");
+  assert.deepEqual(await exported(6), [
+    "3,return,-10,,,,,,,,USD,,,,,",
+    "3,refund,0,,,,,,,,USD,,,,-10,",
+    "3,reversal,0,,,,,,,,USD,,,,4,",
+  ]);
 });
 
 for (const { taxes, orders, refunds } of [

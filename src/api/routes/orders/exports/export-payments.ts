@@ -8,7 +8,13 @@ import { refundReference } from "../../../../market/changes/shown-order.ts";
 import { sum } from "../../../../market/money/allocation/line-shares.ts";
 import { collectedTaxes, type TaxWithBase } from "../../../../market/money/allocation/taxable-amounts.ts";
 import { grandTotal, type RefundStep, refundSteps } from "../../../../market/money/order-amounts.ts";
-import { currentReference, receivedElsewhere, statedWay } from "../../../../market/money/order-payment.ts";
+import {
+  bookedSign,
+  currentReference,
+  movementsOf,
+  receivedElsewhere,
+  statedWay,
+} from "../../../../market/money/order-payment.ts";
 import {
   type RefundBreakdown,
   withBreakdowns,
@@ -55,6 +61,24 @@ async function findCreditedOrders(
   return credited;
 }
 
+/** Money that went out as a movement, or its correction. It pays refunds that have their own rows, so its total is 0. */
+const handedOutRow = ({
+  at,
+  amountMinor,
+}: {
+  readonly at: number;
+  readonly amountMinor: number;
+}): Payment => ({
+  kind: amountMinor < 0 ? "refund" : "reversal",
+  at,
+  sign: -1,
+  totalMinor: 0,
+  creditMinor: 0,
+  breakdown: { goodsMinor: 0, discountMinor: 0, shippingMinor: 0, feeMinor: 0 },
+  taxes: [],
+  paidElsewhereMinor: amountMinor,
+});
+
 /** As in the sales report, a return is a credit only if an order has received it. */
 function* paymentsAndRefunds(
   state: OrderState,
@@ -66,6 +90,8 @@ function* paymentsAndRefunds(
   const { exchange, adjustments = [] } = order.details ?? {};
   const amountOf = (kind: string): number =>
     sum(adjustments.map((each) => (each.kind === kind ? each.amountMinor : 0)));
+  const handedOut = movementsOf(state).filter((movement) => bookedSign(movement) < 0);
+  const receivedMinor = receivedElsewhere(state) - sum(handedOut.map(({ amountMinor }) => amountMinor));
   yield {
     kind: exchange === undefined ? "payment" : "exchange",
     at: order.at,
@@ -79,7 +105,7 @@ function* paymentsAndRefunds(
       feeMinor: amountOf("fee"),
     },
     taxes: collectedTaxes(order),
-    paidElsewhereMinor: receivedElsewhere(state) || (statedWay(state) === "elsewhere" ? 0 : undefined),
+    paidElsewhereMinor: receivedMinor || (statedWay(state) === "elsewhere" ? 0 : undefined),
     unpaid,
   };
   const refunds = withRefundedTaxes(order, withBreakdowns(order, refundSteps(state)));
@@ -106,6 +132,7 @@ function* paymentsAndRefunds(
       paidElsewhereMinor: isPaidElsewhere ? creditMinor - refundMinor : undefined,
     };
   }
+  yield* handedOut.map(handedOutRow);
 }
 
 /** One layout of the payments export. */
