@@ -70,6 +70,11 @@ test("items added to the market.json that `init` wrote get a shop's defaults, un
   assert.deepEqual(marketDefinition.read(new ByteReader(writer.finish())), definition);
   assert.equal(isDefinitionOf(definition, { ...file, hideSalesFigures: false }), false);
   assert.equal(parseDefinition({ ...file, itemDefaults: { saleUnitsPerBuyer: 0 } }).ok, false);
+  const unlimitedFile = { ...file, itemDefaults: { saleUnitsPerBuyer: null } };
+  const unlimited = parseDefinition(unlimitedFile, shopDefaults);
+  assert.ok(unlimited.ok);
+  assert.deepEqual(unlimited.definition.itemDefaults, { requiresShipping: true, coversBundles: true });
+  assert.equal(isDefinitionOf(unlimited.definition, unlimitedFile), true);
 });
 
 test("`init` overwrites no file, and leaves no partial shop after a failure", (t) => {

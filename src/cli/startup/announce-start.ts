@@ -5,6 +5,7 @@ import { quoteCommand } from "../../lib/command-to-type.ts";
 import type { ServiceAddress } from "../../lib/net/address.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { poll } from "../../lib/waiting.ts";
+import type { MarketDefinition } from "../../market/definition/definition.ts";
 import { servedConnectionsMax } from "../../processes/frontend/connections/client-connections.ts";
 import type { RunSettings } from "../../processes/supervisor/children/layout.ts";
 import { openFilesMax } from "../../processes/supervisor/children/open-files.ts";
@@ -44,6 +45,16 @@ export function announceToken(system: RunningSystem, output: UpOutput): void {
   }
 }
 
+/** Names the defaults that a new market has, so that a market file which leaves them out gets none unnoticed. */
+function defaultsLine({ itemDefaults, hideSalesFigures }: MarketDefinition): string {
+  const chosen = Object.entries({ ...itemDefaults, hideSalesFigures }).flatMap(([name, value]) =>
+    value ? `${name}: ${value}` : [],
+  );
+  return chosen.length === 0
+    ? ""
+    : `defaults    ${chosen.join(", ")} (docs/start/open-a-shop.md#exact-rules)\n`;
+}
+
 /** Prints the market's name, data directory and ports. */
 export function announceLayout(
   { cluster, layout }: RunningSystem,
@@ -63,6 +74,7 @@ export function announceLayout(
   const connectionsMax = flags.log.engine === "course" ? undefined : servedConnectionsMax(openFilesMax());
   const text =
     `market      ${market.name}: ${market.sides.join(" and ")}${isNew ? `, created with ${items}` : ""}\n` +
+    (isNew ? defaultsLine(market) : "") +
     (flags.dialect === undefined || layout.externalTiers.some(({ role }) => role === "frontend")
       ? ""
       : `dialect     ${flags.dialect}; Bazaar's own API is under /api\n`) +

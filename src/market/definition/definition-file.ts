@@ -119,9 +119,14 @@ function readMarket(
 function readItemDefaults(market: FieldReader, defaults: ItemDefaults | undefined): ItemDefaults {
   const known = ["requiresShipping", "coversBundles", "saleUnitsPerBuyer"];
   const fields = market.child("itemDefaults", market.get("itemDefaults"), known);
-  const units = fields.has("saleUnitsPerBuyer")
-    ? fields.number("saleUnitsPerBuyer")
-    : defaults?.saleUnitsPerBuyer;
+  const stated = fields.get("saleUnitsPerBuyer");
+  // As in `PATCH /item-defaults`, null removes the default.
+  const units =
+    stated === undefined
+      ? defaults?.saleUnitsPerBuyer
+      : stated === null
+        ? undefined
+        : fields.number("saleUnitsPerBuyer");
   return {
     requiresShipping: fields.flag("requiresShipping", defaults?.requiresShipping),
     ...(fields.flag("coversBundles", defaults?.coversBundles) && { coversBundles: true }),

@@ -50,7 +50,10 @@ test("a market from a file of one's own has all the defaults of a shop", async (
     { name: "Framed print", price: 19, uses: [{ name: "Print", units: 1 }] },
     { name: "Vase", price: 30, quantity: 4 },
   ]);
-  await folder.run(`${up} ${publicHost}`);
+  assert.match(
+    await folder.run(`${up} ${publicHost}`),
+    /^defaults +requiresShipping: true, coversBundles: true, saleUnitsPerBuyer: 2, hideSalesFigures: true /m,
+  );
   const key = present(/bzk_\S+/.exec(await folder.run("bazaar key add owner --scope admin"))?.[0], "a key");
   const asOwner = (request: string, body?: object | string) => send(folder, request, body, key);
   assert.equal((await asOwner("POST /orders", { name: "Mug", quantity: 2, customer: "ada" })).status, 200);
