@@ -43,10 +43,10 @@ export const api = featureApi({
     "payment-in-doubt": {
       status: 409,
       meaning:
-        "The hold became `order` by a confirmation without this `reference` and without `ifExpired`. Bazaar cannot tell whether that was for another payment. Check at your provider before you refund.",
+        "The hold became `order` by a confirmation that lacked `ifExpired` or a `reference`, and did not name this payment. Bazaar cannot tell whether that was for another payment. Check at your provider before you refund.",
       facts: { order: integer },
       message: ({ order }) =>
-        `This hold became order ${order} by a confirmation without this reference and without ifExpired. Nothing was decided. If that was for another payment, refund this one. Otherwise send this payment's id to POST /orders/${order}/payment, and repeat this request. From now on, send ifExpired and the payment's id with every confirmation.`,
+        `This hold became order ${order} by a confirmation that lacked ifExpired or a reference. Nothing was decided. If that was for another payment, refund this one. Otherwise send this payment's id to POST /orders/${order}/payment, and repeat this request. From now on, send ifExpired and the payment's id with every confirmation.`,
     },
     "too-many-payments": {
       status: 409,
