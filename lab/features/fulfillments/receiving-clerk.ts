@@ -37,7 +37,7 @@ function drawLines(schedule: Schedule, shelf: Shelf): readonly Line[] {
 
 /** `send` repeats a request until it is answered. */
 export function createReceivingClerk(
-  { clients, reached }: SimulationContext<string>,
+  { clients, cluster, nemesis, reached }: SimulationContext<string>,
   send: (request: Request) => Promise<Reply>,
 ) {
   const { schedule } = clients;
@@ -81,7 +81,10 @@ export function createReceivingClerk(
       const [location, lines] = [schedule.pick(["default", "annex"]), drawLines(schedule, shelf)];
       if (lines.length === 0) return;
       const note = { name: `DN-${received.length + 1}`, location, lines };
-      const copies = Array.from({ length: schedule.between(1, 2) }, () => add(note));
+      // A front-end that pauses now may have read the market before another copy is accepted, and submit after it.
+      const machine = cluster.network.machineAt(schedule.pick(cluster.frontendPorts));
+      nemesis.later(schedule.random() * 2, () => nemesis.pause(machine, 200));
+      const copies = Array.from({ length: schedule.between(1, 3) }, () => add(note));
       // All replies may report a repetition, because the first one can be lost.
       const firsts = (await Promise.all(copies)).filter((isFirst) => isFirst);
       assert(firsts.length <= 1, `the delivery ${note.name} was added by two concurrent requests`);
