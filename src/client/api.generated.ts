@@ -2970,7 +2970,7 @@ export interface components {
             readonly timeZone?: string;
             /** @description If true, the CSV export has texts as they were typed. Otherwise, Bazaar puts an apostrophe before a leading `=`, `+`, `-` or `@`, so that spreadsheets do not run a buyer's text as a formula. Never open a raw export in a spreadsheet. */
             readonly raw?: boolean;
-            /** @description If true, the CSV export has a row for each payment and refund, with discounts, shipping and tax. `since` and `until` then apply to the time of each row. */
+            /** @description If true, the CSV export has a row for each payment and refund, with discounts, shipping and tax. `since` and `until` then apply to the time of each row. Money that staff pay out later is a further `refund` row, whose `amount` is 0. */
             readonly payments?: boolean;
             /**
              * @description Adds detail to the CSV export of payments (`payments=true`). With `parts`, each refund is split into columns for goods, discount, shipping, fee and tax. With `taxes`, each payment or refund gets one row per tax.

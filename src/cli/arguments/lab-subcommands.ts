@@ -78,7 +78,7 @@ export const labSubcommands = {
       "If the market in --data runs a published system's protocol (`up --protocol`), `shop` uses that system's API by default. If you ask for something that this API lacks, such as `--mode search` with asterix, `shop` uses Bazaar's API instead. See docs/course/published-systems.md#exact-rules.",
       "With --record, `shop` orders no bundles, because `verify` cannot check them.",
       "If nobody else places orders while you use --record, add --alone, so that `verify` also checks that the stock adds up. Some markets refill their stock automatically, so the recording must say when they refill it, and to what quantity. Without --url, `shop` reads this rule from the market's data directory. `--dialect toystore` has the rule built in. For a server of your own, put the rule in the field `restock` of your --dialect file.",
-      "If the market's access is `shop` or `private`, this command needs --real-shop, except in a staging copy, and authenticates with BAZAAR_TOKEN. If that variable is not set, it reads a token from the market's data directory. With --url, the data directory's token is never sent, because the URL may belong to another market. So when you give --url, set BAZAAR_TOKEN, for example to an API key with the scope `checkout`.",
+      "If the market's access is `shop` or `private`, this command needs --real-shop, unless --data names a staging copy, and authenticates with BAZAAR_TOKEN. If that variable is not set, it reads a token from the market's data directory. With --url, the data directory's token is never sent, because the URL may belong to another market. So when you give --url, set BAZAAR_TOKEN, for example to an API key with the scope `checkout`.",
     ],
   }),
   rehearse: subcommand({

@@ -1,6 +1,6 @@
 /**
  * Keeps simulated buyers and faults out of a *real shop*: a market that requires keys, or that was not made from a
- * built-in definition. A published protocol is none, and neither is a staging copy. The commands call these checks
+ * built-in definition. Published protocols and staging copies are not real shops. The commands call these checks
  * unless they have `--real-shop`.
  */
 import { type CommandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";

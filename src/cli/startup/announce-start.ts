@@ -46,13 +46,10 @@ export function announceToken(system: RunningSystem, output: UpOutput): void {
 }
 
 /** Names the defaults that a new market has, so that a market file which leaves them out gets none unnoticed. */
-function defaultsLine({ itemDefaults, hideSalesFigures }: MarketDefinition): string {
-  const chosen = Object.entries({ ...itemDefaults, hideSalesFigures }).flatMap(([name, value]) =>
-    value ? `${name}: ${value}` : [],
-  );
-  return chosen.length === 0
-    ? ""
-    : `defaults    ${chosen.join(", ")} (docs/start/open-a-shop.md#exact-rules)\n`;
+function describeDefaults({ itemDefaults, hideSalesFigures }: MarketDefinition): string {
+  return Object.entries({ ...itemDefaults, hideSalesFigures })
+    .flatMap(([name, value]) => (value ? `${name}: ${value}` : []))
+    .join(", ");
 }
 
 /** Prints the market's name, data directory and ports. */
@@ -72,9 +69,10 @@ export function announceLayout(
   const each = frontends.length > 1 ? " at each front-end" : "";
   // With `--log course`, the teaching protocol, front-ends have no connection limit.
   const connectionsMax = flags.log.engine === "course" ? undefined : servedConnectionsMax(openFilesMax());
+  const defaults = isNew ? describeDefaults(market) : "";
   const text =
     `market      ${market.name}: ${market.sides.join(" and ")}${isNew ? `, created with ${items}` : ""}\n` +
-    (isNew ? defaultsLine(market) : "") +
+    (defaults && `defaults    ${defaults} (docs/start/open-a-shop.md#exact-rules)\n`) +
     (flags.dialect === undefined || layout.externalTiers.some(({ role }) => role === "frontend")
       ? ""
       : `dialect     ${flags.dialect}; Bazaar's own API is under /api\n`) +
@@ -93,6 +91,7 @@ export function announceLayout(
   output.announce("starting", text.trimEnd(), {
     message: `starting the market ${market.name}`,
     market: market.name,
+    ...(defaults && { defaults }),
     dialect: flags.dialect,
     data: directory,
     ...(flags.standalone && { standalone: true }),

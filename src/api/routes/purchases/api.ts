@@ -66,7 +66,7 @@ const obstacleMessages = {
 
 const movementAdvice = {
   "exceeds-debt":
-    'No more is owed. If less was paid, send that as "amountMinor". If the money is also for other orders, record their parts there. Return any excess to the buyer, and record neither its arrival nor its return.',
+    'No more is owed. If the real amount is lower, send it as "amountMinor". If the money is also for other orders, record their parts there. Return any excess to the buyer, and record neither its arrival nor its return.',
   "provider-refunds":
     'The payment provider is to refund the rest, and may have done so. To pay a refund yourself, correct it with "paidElsewhere": true before the provider makes it.',
   "exceeds-movements":
