@@ -30,6 +30,13 @@ function countsInQuorum(message: Message): boolean {
   return !("readiness" in message) || (message.readiness !== "recovering" && message.knowsMembers);
 }
 
+/** Grows whenever a leader learns that a follower has more entries, or has answered a later heartbeat round. */
+function confirmedByFollowers({ leaderState }: Raft): number {
+  let sum = 0;
+  for (const { match, round } of leaderState?.progress.values() ?? []) sum += match + round;
+  return sum;
+}
+
 interface StateBeforeStep {
   readonly raft: Raft;
   readonly term: number;
@@ -37,6 +44,7 @@ interface StateBeforeStep {
   readonly delivered: number;
   readonly members: Membership | undefined;
   readonly wasLeader: boolean;
+  readonly confirmed: number;
   readonly tickedAt: number;
 }
 
@@ -124,6 +132,7 @@ export class Invariants {
       delivered,
       members: log.members,
       wasLeader: raft.role === "leader",
+      confirmed: confirmedByFollowers(raft),
       tickedAt: raft.tickedAt,
     };
   }
@@ -147,6 +156,8 @@ export class Invariants {
       if (effect.kind === "persist") this.#checkLogMatching(replica, effect.entries);
     if (raft.role === "leader" && !before.wasLeader) this.#checkElected(raft);
     if (raft.leaderState !== undefined) this.#checkMatchIndexes(raft);
+    if (input.kind === "message" && input.message.term < raft.term)
+      check(confirmedByFollowers(raft) <= before.confirmed, () => "a leader counts a reply of an older term");
     if (raft.commit > before.commit) this.#checkCommit(raft, before.commit, input);
     for (const effect of effects) if (effect.kind === "deliver") this.#checkDelivery(replica, before, effect);
   }
