@@ -67,6 +67,12 @@ export const leaseRecall = frame(23, record("a message", { session: varint() }))
 export const leaseEnd = frame(24, record("a message", { session: varint() }));
 export type LeaseEnd = CodecValue<typeof leaseEnd>;
 
+/**
+ * The `session` in the `leaseEnd` of a front-end that stops. It also ends a session whose grant has not arrived yet, and
+ * withdraws a request that is not granted yet. No real session has this number.
+ */
+export const everySession = 0;
+
 /** New leader → front-end: give up any lease of a term before `term`. Needs rules 15. The reply is `surrender`. */
 export const surrenderRequest = frame(83, record("a message", { term: varint<Term>() }));
 

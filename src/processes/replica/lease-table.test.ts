@@ -4,7 +4,7 @@ import { emptyMarket } from "../../app/schema.ts";
 import { frontendId, itemId, type LogIndex, logIndex, position, term } from "../../lib/units.ts";
 import { combinePendingEffects } from "../../market/core/write-set.ts";
 import type { InvalidationScope, LeaseGrant } from "../../protocol/lease.ts";
-import { claimLimits } from "../../protocol/lease.ts";
+import { claimLimits, everySession } from "../../protocol/lease.ts";
 import { serviceFrames } from "../../protocol/service.ts";
 import { computeWriteSet } from "./affected-items.ts";
 import { FakeConnection } from "./fake-connection.test-support.ts";
@@ -209,6 +209,19 @@ test("the leader ignores a front-end's acknowledgement or lease release unless i
   table.end(one.link, { session: 1 });
   assert.deepEqual(leases.calls, ["1 acknowledges 7", "1 ends"]);
   assert.equal(table.held, false);
+});
+
+test("a stopping front-end leaves no lease behind, whether its request was granted or still waits", async () => {
+  const { leases, table, frontend } = createTable();
+  const [granted, staying, waiting] = [frontend("a"), frontend("b"), frontend("c")];
+  granted.ask(0);
+  staying.ask(0);
+  leases.granting = false;
+  waiting.ask(0);
+  for (const { link } of [granted, waiting]) table.end(link, { session: everySession });
+  leases.granting = true;
+  await Promise.resolve();
+  assert.deepEqual([[...leases.live], table.holders], [[2], 1]);
 });
 
 test("the leader does not end a front-end's cache lease early just because the connection has closed", () => {

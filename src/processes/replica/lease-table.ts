@@ -20,6 +20,7 @@ import {
   type Acknowledgement,
   type Claim,
   claimLimits,
+  everySession,
   type InvalidationScope,
   type LeaseEnd,
   type LeaseRequest,
@@ -235,8 +236,9 @@ export class LeaseTable {
 
   /** Handles a front-end's notice that it has given up its lease, so that commits no longer wait for it. */
   end(link: LeaseLink, { session }: LeaseEnd): void {
-    if (this.#sessions.get(link)?.number !== session) return;
-    this.#owner.leases.end(session);
+    const held = this.#sessions.get(link);
+    if (session !== everySession && session !== held?.number) return;
+    if (held !== undefined) this.#owner.leases.end(held.number);
     this.leave(link);
   }
 

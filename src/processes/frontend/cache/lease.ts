@@ -81,6 +81,11 @@ export class Lease {
     return this.#nextRequestMs;
   }
 
+  /** The connection on which leases are requested. Undefined if no leader is known. */
+  get leaderLink(): number | undefined {
+    return this.#leader?.link;
+  }
+
   /** The current session, which may have expired since the last check. Undefined without a session. */
   get session(): number | undefined {
     return this.#heldLease?.session;

@@ -9,7 +9,7 @@ import assert from "node:assert/strict";
 import type { CacheableRead, ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import { itemId, logIndex, position, term } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import type { Claim, InvalidationScope } from "../../../protocol/lease.ts";
+import { type Claim, everySession, type InvalidationScope } from "../../../protocol/lease.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { type CacheFill, LeasedReads } from "./leased-reads.ts";
 
@@ -69,7 +69,7 @@ export class LeaseWorld {
           }),
         sendEnd: (link, session) =>
           this.#sendToLeader(link, () => {
-            if (this.#holder?.session === session) this.#holder = undefined;
+            if (session === everySession || this.#holder?.session === session) this.#holder = undefined;
           }),
         sendClaim: (_, claim) => this.acceptsClaims && this.claims.push(claim) > 0,
         request: (asking) => this.#pendingFills.push(asking),

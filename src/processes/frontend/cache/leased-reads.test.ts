@@ -103,6 +103,21 @@ describe("a read under a lease", () => {
     }
   });
 
+  test("a front-end that stops at any stage of its lease request delays no write, and answers no read", () => {
+    for (const stage of [0, 1, 2]) {
+      const world = new LeaseWorld(4);
+      world.tick();
+      if (stage >= 1) world.deliver(false);
+      if (stage >= 2) world.deliver(true);
+      world.reads.stop();
+      for (const toHolder of [false, false, true]) world.deliver(toHolder);
+      world.append(itemsScope(1), [1]);
+      world.commit();
+      assert.ok(world.committedPosition > 0, `stage ${stage}`);
+      assert.equal(world.read(readById(1)), undefined);
+    }
+  });
+
   test("a read fails if the catalog request for its item fails", () => {
     const world = worldWithWarmCache();
     const read = world.read(readById(2));

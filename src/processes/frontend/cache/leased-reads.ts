@@ -38,7 +38,7 @@ import type {
   LeaseGrant,
   LeaseRequest,
 } from "../../../protocol/lease.ts";
-import { claimLimits } from "../../../protocol/lease.ts";
+import { claimLimits, everySession } from "../../../protocol/lease.ts";
 import { Claims, type ClaimWaiter } from "./claims.ts";
 import { Lease, type LeaseChange, type LeaseLeader } from "./lease.ts";
 import {
@@ -411,6 +411,9 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   /** Gives up the lease, and never requests another. */
   stop(): void {
     this.#applyLeaseChanges(this.#lease.stop());
+    // If a request is still unanswered, the leader would otherwise delay all writes until that lease has expired.
+    const link = this.#lease.leaderLink;
+    if (link !== undefined) this.#owner.sendEnd(link, everySession);
   }
 
   #applyLeaseChanges(changes: readonly LeaseChange[]): void {
