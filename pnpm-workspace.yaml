@@ -1,6 +1,5 @@
-# pnpm does not read `allowScripts` in package.json. The script of `node` installs the Node that builds and runs Bazaar.
+# pnpm does not read `allowScripts` in package.json.
 allowBuilds:
-  node: true
   "@swc/core": false
   better-sqlite3: false
   esbuild: false

@@ -203,7 +203,7 @@ const orderCases = [
   ),
   delayCase("POST /customers/forget", "20,000 orders", async (shop) => async () => {
     let erased = 0;
-    for (let next: string | undefined = "0"; next !== undefined; ) {
+    for (let next: string | undefined = "0"; next !== undefined;) {
       const body: object = { customer: regularCustomer, after: next, force: true };
       const reply = await shop.data<{ orders: number; next?: string }>("POST /customers/forget", body);
       [erased, next] = [erased + reply.orders, reply.next];

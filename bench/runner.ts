@@ -204,7 +204,7 @@ export async function runBenchmarks(
     };
     // Warm-ups take turns too, because an idle Bazaar gives its memory back, and its compiled code with it.
     const warmUp = async (work: Workload): Promise<void> => {
-      for (let done = 0; done < (work.operationsMin ?? 1); ) {
+      for (let done = 0; done < (work.operationsMin ?? 1);) {
         const counts: number[] = [];
         for (const system of systems)
           await attempt(system, async () => counts.push(await runTurn(group, [work], system, 0)));

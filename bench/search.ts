@@ -112,7 +112,7 @@ async function placeKeyedOrders(market: Market, count: number): Promise<void> {
 /** Searches for customer `n`'s orders. There are only two, so the search has to scan all other orders too. */
 async function searchCustomerOrders(market: Market, n: number): Promise<void> {
   let found = 0;
-  for (let before: Reply<unknown>["next"] = Number.MAX_SAFE_INTEGER; before; ) {
+  for (let before: Reply<unknown>["next"] = Number.MAX_SAFE_INTEGER; before;) {
     const page: Reply<unknown[]> = await requestJson(market, `/orders?q=${buyerEmail(n)}&before=${before}`);
     [found, before] = [found + page.data.length, page.next];
   }
@@ -121,7 +121,7 @@ async function searchCustomerOrders(market: Market, n: number): Promise<void> {
 
 async function eraseCustomer(market: Market, n: number): Promise<void> {
   let erased = 0;
-  for (let after: string | undefined = "0"; after !== undefined; ) {
+  for (let after: string | undefined = "0"; after !== undefined;) {
     const body: object = { customer: buyerEmail(n), after, force: true };
     const { data } = await requestJson<{ orders: number; next?: string }>(market, "/customers/forget", body);
     [erased, after] = [erased + data.orders, data.next];

@@ -1,5 +1,5 @@
 /**
- * The directories for a downloaded Node, and for Node's compile cache, which the processes of a market share.
+ * The directory for Node's compile cache, which the processes of a market share.
  * Anyone who can write to the cache can run code as this user. So the directory is in the user's home and not in the
  * shared temporary directory, which is Node's default, and it is used only if nobody else can write to it, or
  * replace it through the two directories above it. Without such a directory there is no cache.
@@ -34,14 +34,11 @@ function protectsEntries(directory) {
   return isClosed && isTrusted(stats) && isTrusted(lstatSync(directory));
 }
 
-/**
- * An absolute path, or `undefined` if there is no safe directory. Never throws.
- * @param {string} name
- */
-export function cacheDirectory(name) {
+/** An absolute path, or `undefined` if there is no safe directory. Never throws. */
+export function compileCacheDirectory() {
   try {
     const base = process.env.XDG_CACHE_HOME ?? "";
-    const directory = join(isAbsolute(base) ? base : join(homedir(), ".cache"), "bazaar", name);
+    const directory = join(isAbsolute(base) ? base : join(homedir(), ".cache"), "bazaar", "compiled");
     makeDirectory(directory);
     if (![dirname(directory), dirname(dirname(directory))].every(protectsEntries)) return undefined;
     const stats = lstatSync(directory);

@@ -1,6 +1,6 @@
 /**
  * A client for the four published systems. It looks up random items, orders with probability p, and finally compares its
- * own records with the server's. It exits with 1 unless they agree. It needs only Node 20, so copy it and change it.
+ * own records with the server's. It exits with 1 unless they agree. It needs only Node, so copy it and change it.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";

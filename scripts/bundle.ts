@@ -90,7 +90,7 @@ async function bundle(program: string, directory: string): Promise<readonly stri
     splitting: program in programs,
     format: "esm",
     platform: "node",
-    target: "node24",
+    target: "node26",
     // Every thread keeps its source text in memory. Names and short lines remain, so that stack traces are readable.
     minifyWhitespace: true,
     lineLimit: 120,

@@ -55,7 +55,7 @@ interface CheckResult {
 export const root = join(import.meta.dirname, "..");
 
 /**
- * The environment variables for tools and tests. They put the project's own Node and tools on the PATH, even without
+ * The environment variables for tools and tests. They put the project's own tools on the PATH, even without
  * npm, and enable a shared compile cache.
  */
 export const toolEnvironment = {

@@ -21,7 +21,8 @@ async function bundleAsCommonjs(path: string, options: BuildOptions = {}): Promi
     bundle: true,
     format: "cjs",
     platform: "node",
-    target: "node20",
+    // Browsers and bundlers get this code too.
+    target: "es2023",
     ...options,
   });
 }
@@ -78,7 +79,7 @@ const clientManifest = {
   private: true,
   type: "module",
   sideEffects: false,
-  engines: { node: ">=20" },
+  engines: { node: ">=26" },
   // `main` and `types` are for older tools that do not read `exports`.
   main: "./commonjs/src/client/index.js",
   types: "./src/client/index.d.ts",

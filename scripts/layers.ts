@@ -212,6 +212,7 @@ export async function checkLayers(root: string): Promise<readonly string[]> {
     baseDir: root,
     parser: "swc",
     doNotFollow: { path: "node_modules" },
+    enhancedResolveOptions: { exportsFields: ["exports"], conditionNames: ["import", "node", "default"] },
     validate: true,
     skipAnalysisNotInRules: true,
     ruleSet: { forbidden: [{ from: {}, to: { circular: true } }] },

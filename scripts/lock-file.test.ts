@@ -39,26 +39,9 @@ test("`prepare` builds nothing if only the packages of `npm ci --omit=dev` are i
     if (!dev) mkdirSync(join(checkout, path), { recursive: true });
   const script = join(checkout, "scripts/prepare.mjs");
   cpSync(join(root, "scripts/prepare.mjs"), script);
+  cpSync(join(root, "bin"), join(checkout, "bin"), { recursive: true });
   const run = (command: string) =>
     spawnSync(process.execPath, [script], { env: { npm_command: command }, encoding: "utf8" }).stderr;
   assert.equal(run("ci"), "");
   assert.match(run("pack"), /build\.ts/);
-});
-
-// macOS refuses this socket option once the peer has reset the connection (nodejs/undici#5544).
-test("the pinned Node's `fetch` does not depend on setting a socket's type of service", () => {
-  const { devDependencies } = readJson("package.json") as { readonly devDependencies: { node: string } };
-  const program = `
-    net.Socket.prototype.setTypeOfService = () => {
-      throw Object.assign(new Error("setTypeOfService EINVAL"), { code: "EINVAL" });
-    };
-    const server = http.createServer((_, response) => response.end(process.versions.node));
-    server.listen(0, "127.0.0.1", async () => {
-      console.log(await (await fetch("http://127.0.0.1:" + server.address().port)).text());
-      process.exit();
-    });`;
-  const { stdout, stderr } = spawnSync(join(root, "node_modules/.bin/node"), ["-e", program], {
-    encoding: "utf8",
-  });
-  assert.equal(stdout, `${devDependencies.node}\n`, stderr);
 });

@@ -1,6 +1,6 @@
 /**
  * Package managers run this as `prepare`: after installing a checkout's dependencies, before packing, and for a dependency by
- * git URL. It is JavaScript, because `npm ci --omit=dev` installs neither Node 24 nor the bundler. Nothing is built then.
+ * git URL. It is JavaScript, so that an old Node gets a clear refusal. After `npm ci --omit=dev`, nothing is built.
  */
 import { existsSync } from "node:fs";
 
@@ -13,11 +13,5 @@ const isBuilt = existsSync(new URL("../dist", import.meta.url));
 if (command === "exec" && isBuilt) process.exit();
 // Without the tools, packing must fail instead of making an empty package.
 if (!hasBuildTools && command !== "pack") process.exit();
-if (!process.features.typescript) {
-  process.stderr.write(
-    `Bazaar cannot be built: Node ${process.versions.node} does not run TypeScript here, and the project's own Node is missing.\n` +
-      "Run `npm ci --include=dev --ignore-scripts=false`, which installs it.\n",
-  );
-  process.exit(1);
-}
+await import("../bin/require-node.mjs");
 await import("./build.ts");

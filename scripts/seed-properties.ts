@@ -2,7 +2,7 @@
  * Preloaded before each test file that uses fast-check. It sets this run's seed, and the default number of generated
  * cases.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { byDepth } from "../src/lib/depth.test-support.ts";
 import { testSeed } from "./test-seed.ts";
 

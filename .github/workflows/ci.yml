@@ -37,7 +37,7 @@ jobs:
           ]') }}
     # As root on Debian, the tests install the servers that they need (scripts/debian-tools.ts).
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       # Tests kill supervisors, whose orphans need an init process to reap them. They also run strace and mount disks.
       options: --init --privileged --shm-size 1g
     steps:

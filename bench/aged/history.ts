@@ -44,7 +44,7 @@ async function addOrderEvents(shop: Shop, checkouts: number): Promise<History> {
   for (let i = 0; i < erasures; i++) {
     const { customer } = await shop.data(`GET /orders/${i * oneIn.erasure + 1}`);
     // An order has no customer if an earlier order had the same one.
-    for (let after: unknown = customer && "0"; after; )
+    for (let after: unknown = customer && "0"; after;)
       after = (await shop.data("POST /customers/forget", { customer, after, force: true })).next;
   }
   return { orders: await countOrders(shop.market), parcels, refunds, cashPayments, erasures };

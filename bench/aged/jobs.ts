@@ -107,7 +107,7 @@ function read(market: Market, path: string): Promise<Answer> {
 /** Follows a list until it has filled a page or has ended, as the back office does. Resolves to the number of rows. */
 async function countListed(market: Market, path: string): Promise<number> {
   let rows = 0;
-  for (let next: string | undefined = `${path}&limit=${pageSize}`; next !== undefined && rows < pageSize; ) {
+  for (let next: string | undefined = `${path}&limit=${pageSize}`; next !== undefined && rows < pageSize;) {
     const answer = await read(market, next);
     rows += Number(dataOf(answer).length);
     const link: string | undefined = /<(.+?)>/.exec(answer.headers.get("link") ?? "")?.[1];

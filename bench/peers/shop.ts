@@ -28,8 +28,7 @@ export interface KeyedRequest extends OrderLine {
  * that the idempotency key was already used for a different request.
  */
 export type KeyedOutcome =
-  | { readonly kind: "new" | "replayed"; readonly json: string | undefined }
-  | { readonly kind: "reused" };
+  { readonly kind: "new" | "replayed"; readonly json: string | undefined } | { readonly kind: "reused" };
 
 export interface KeyedOrders {
   /** Places an order. Resolves when the order or its refusal is on disk, together with the idempotency key. */

@@ -41,7 +41,7 @@ const defaultPageRows = 100;
 async function readAnswer(first: URL): Promise<number> {
   let rowsLeft = first.searchParams.has("q") ? 0 : Number(first.searchParams.get("limit") ?? defaultPageRows);
   let characters = 0;
-  for (let url = first; ; ) {
+  for (let url = first; ;) {
     const response = await get(url);
     const type = response.headers.get("content-type") ?? "";
     if (type.startsWith("text/event-stream"))

@@ -60,7 +60,7 @@ export class TimedMarket {
 
   /** Waits for the end of background work, such as the indexing after an upgrade. */
   async untilIdle(): Promise<void> {
-    for (let usedMs = Number.POSITIVE_INFINITY; usedMs >= idle.processorMs; ) {
+    for (let usedMs = Number.POSITIVE_INFINITY; usedMs >= idle.processorMs;) {
       const beforeMs = await this.processorMs();
       await sleep(idle.windowMs);
       usedMs = (await this.processorMs()) - beforeMs;

@@ -104,7 +104,7 @@ export function minimizeHistory(recording: Recording, faulty: ViolationPredicate
   } else {
     const ofItems = withFewerItems(recording, judge);
     best = ofItems;
-    for (let size = -1; size !== best.operations.length; ) {
+    for (let size = -1; size !== best.operations.length;) {
       size = best.operations.length;
       best = withFewerOperations(best, judge);
     }
@@ -116,9 +116,9 @@ export function minimizeHistory(recording: Recording, faulty: ViolationPredicate
 /** Removes chunks of `all`, large ones first and single elements last, as long as `holds` is true of the remainder. */
 function deltaDebug<T>(all: readonly T[], holds: (kept: readonly T[]) => boolean): readonly T[] {
   let kept = all;
-  for (let size = all.length; size >= 1; ) {
+  for (let size = all.length; size >= 1;) {
     let removed = false;
-    for (let at = 0; at < kept.length; ) {
+    for (let at = 0; at < kept.length;) {
       const fewer = [...kept.slice(0, at), ...kept.slice(at + size)];
       if (holds(fewer)) {
         kept = fewer;

@@ -223,7 +223,7 @@ function linearizeObservations(
 ): SearchConfiguration {
   const { state } = configuration;
   let { open, next, last, unaided } = configuration;
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     const candidates = [...open];
     let deadline = Math.min(...open.map(({ end }) => end));
     for (let task = tasks[next]; task !== undefined && task.start <= deadline; task = tasks[++next]) {

@@ -1,5 +1,5 @@
 /** Generates random commands of the market's core and of all features, for property tests. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { acknowledgement, tick } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
 import { strangerActor } from "../../src/market/changes/stranger.ts";

@@ -2,7 +2,7 @@
  * The type of a feature's random command generator, and the fast-check arbitraries that all generators share. The
  * arbitraries use few items, few ids and small stocks, so that the generated commands affect each other.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { idempotencyKeyId, requestIdInSession } from "../../src/app/fixture.test-support.ts";
 import type { ValueOf } from "../../src/lib/codec.ts";
 import { orderNumber } from "../../src/lib/units.ts";

@@ -68,7 +68,7 @@ export function createBuyer(stage: BuyerContext, role: BuyerRole) {
 
   async function waitInQueue(tricks: GreedyTricks | undefined): Promise<Hold | BuyerOutcome> {
     const leavesMs = opensMs + (role.leaves ?? Number.POSITIVE_INFINITY) * leadMs;
-    for (let dueMs = Date.now(); ; ) {
+    for (let dueMs = Date.now(); ;) {
       const place = await pollQueue(ownTicket);
       tally.pollLatencies.record(Math.max(0, Date.now() - dueMs) * 1e6);
       ownTicket = place.ticket;

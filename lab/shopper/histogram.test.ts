@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Histogram } from "./histogram.ts";
 
-test("a histogram's percentile is never below the exact value, and at most 1.6 % plus a microsecond above it", () => {
-  fc.assert(
+test("a histogram's percentile is never below the exact value, and at most 1.6 % plus a microsecond above it", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.integer({ min: 0, max: 60_000_000_000 }), { minLength: 1, maxLength: 200 }),
       fc.constantFrom(0.5, 0.9, 0.99, 1),

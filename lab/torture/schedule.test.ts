@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   allFaultKinds,
   damagesDisk,
@@ -37,8 +37,8 @@ test("the same seed produces the same fault schedule, and a different seed a dif
   assert.notDeepEqual(drawRounds(7, 50), drawRounds(8, 50));
 });
 
-test("the faults of one round never hit the same resource, and damage the disks of at most a minority of replicas", () => {
-  fc.assert(
+test("the faults of one round never hit the same resource, and damage the disks of at most a minority of replicas", async () => {
+  await fc.assert(
     fc.property(fc.nat(), clusterShapeArbitrary, (seed, given) => {
       for (const { faults } of drawRounds(seed, 40, given)) {
         const affected = faults.flatMap(({ kind, target }) => resourcesAffectedBy(kind, target));

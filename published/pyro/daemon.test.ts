@@ -3,7 +3,7 @@ import { Duplex } from "node:stream";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { deflateSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { servePyro } from "./daemon.ts";
 import { anyValue, converse, echoObject, frameOf, handshake } from "./fixture.test-support.ts";
 import { frameFlags, frameTypes } from "./frame.ts";
@@ -13,7 +13,7 @@ const echo = ["shop", "echo", [1], {}];
 
 test("a daemon answers a call however its bytes are split", async () => {
   await fc.assert(
-    fc.asyncProperty(anyValue, fc.integer({ min: 1, max: 200 }), async (value, size) => {
+    fc.property(anyValue, fc.integer({ min: 1, max: 200 }), async (value, size) => {
       const headers = { trace: "é" };
       const bytes = Buffer.concat([handshake, frameOf(["shop", "echo", [value], {}], {}, headers)]);
       const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, i) =>

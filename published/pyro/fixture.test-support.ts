@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import type { TestContext } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Address } from "../../src/lib/net/address.ts";
 import { type PyroObject, servePyro } from "./daemon.ts";
 import { encodeFrame, type FrameHeader, frameTypes, type ReceivedFrame, readFrames } from "./frame.ts";

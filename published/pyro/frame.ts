@@ -53,7 +53,7 @@ export function encodeFrame(header: FrameHeader, { payload, annotation }: FrameB
 }
 
 function findAnnotation(bytes: Buffer): Buffer | undefined {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const start = at + annotationHeaderBytes;
     const end = start > bytes.length ? start : start + bytes.readUInt32BE(at + 4);
     if (end > bytes.length) throw new DecodeError("an annotation is truncated");

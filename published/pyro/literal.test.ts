@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../src/lib/bytes.ts";
 import { anyValue } from "./fixture.test-support.ts";
 import { parseLiteral, Tuple, writeLiteral } from "./literal.ts";
 
-test("a written literal parses to the same value", () => {
-  fc.assert(
+test("a written literal parses to the same value", async () => {
+  await fc.assert(
     fc.property(anyValue, (value) => assert.deepEqual(parseLiteral(writeLiteral(value)), value)),
     { numRuns: 1_000 },
   );

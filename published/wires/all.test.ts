@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { validateHeaderValue } from "node:http";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { dialectNames } from "../../src/protocol/dialects.ts";
 import { servedWire } from "../adapter/routes.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
@@ -106,7 +106,7 @@ for (const { system, isExact } of modes) {
   );
   const routes = Object.values(http).flatMap((codec) => codec.routes.map((route) => ({ codec, route })));
 
-  test(`every request and reply of ${protocol} arrives as it was sent`, () => {
+  test(`every request and reply of ${protocol} arrives as it was sent`, async () => {
     for (const { codec, route } of routes) {
       const replies = route.replies.map(([meaning]) => message(meaning.includes("-") ? "refused" : meaning));
       const arrives = (request: Request, drawn: Reply) => {
@@ -122,7 +122,7 @@ for (const { system, isExact } of modes) {
           for (const [header, value] of Object.entries(headers)) validateHeaderValue(header, value);
         assertSame(codec.readReply(sent.call, answer), reply);
       };
-      fc.assert(
+      await fc.assert(
         fc.property(
           message(route.kind),
           fc.oneof(...replies, message("failed"), message("error")),
@@ -132,14 +132,14 @@ for (const { system, isExact } of modes) {
     }
   });
 
-  test(`a request of ${protocol} with any value in any place is refused, or can be passed on`, () => {
+  test(`a request of ${protocol} with any value in any place is refused, or can be passed on`, async () => {
     const odd = fc.oneof(
       fc.jsonValue({ maxDepth: 1 }),
       fc.constantFrom(1, "1", "buy", "FishCo", "7001", "\u001b", { toString: 1 }),
     );
     for (const { codec, route } of routes)
-      fc.assert(
-        fc.property(fc.infiniteStream(odd), (values) => {
+      await fc.assert(
+        fc.property(fc.iterator(odd, { minLength: Infinity }), (values) => {
           const next = () => JSON.stringify(values.next().value);
           const [method = "", template = ""] = route.line.split(" ");
           const url = template.replace(/\{\w+\}/g, () => next().replaceAll('"', ""));
@@ -151,8 +151,8 @@ for (const { system, isExact } of modes) {
       );
   });
 
-  test(`the files of ${protocol} keep every order and item, also with a byte order mark and CRLF`, () => {
-    fc.assert(
+  test(`the files of ${protocol} keep every order and item, also with a byte order mark and CRLF`, async () => {
+    await fc.assert(
       fc.property(fc.array(order), fc.array(item), fc.boolean(), (orders, items, isResaved) => {
         const saved = (text: string) => (isResaved ? `\uFEFF${text.replaceAll("\n", "\r\n")}` : text);
         assertSame(orderFile.read(saved(orderFile.write(orders))), { rows: orders, unreadable: 0 });
@@ -177,7 +177,7 @@ test("another author's reply may be worded differently, but a refusal with the s
 
 const overSerpent = <Value>(value: Value) => parseLiteral(writeLiteral(value)) as Value;
 
-test("every PyRO call and result of Asterix arrives as it was sent", () => {
+test("every PyRO call and result of Asterix arrives as it was sent", async () => {
   const { pyro } = createCodecs("asterix", market, { id: 2, port: 7_002 }, servers);
   for (const codec of [pyro.catalog, pyro.order]) {
     assert.ok(codec);
@@ -193,7 +193,7 @@ test("every PyRO call and result of Asterix arrives as it was sent", () => {
         assertSame(received.request, request);
         assertSame(codec.readReply(sent.call, overSerpent(codec.writeReply(received, reply))), reply);
       };
-      fc.assert(
+      await fc.assert(
         fc.property(
           message(route.kind),
           fc.oneof(...replies, message("failed"), message("error")),
@@ -240,7 +240,7 @@ test("a malformed request is explained in the manual's notation", () => {
   );
 });
 
-test("a price with any decimals, and an error with any code and words, reach the client unchanged", () => {
+test("a price with any decimals, and an error with any code and words, reach the client unchanged", async () => {
   const { pyro, clients } = createCodecs("asterix", market, { id: 1, port: 0 });
   const passOn = (code: number, response: unknown) => {
     const asked = clients.writeRequest({ kind: "look-up", name: "FishCo" }).call;
@@ -250,7 +250,7 @@ test("a price with any decimals, and an error with any code and words, reach the
     const { status, body } = clients.writePlainReply(asked, reply);
     return [status, JSON.parse(body)];
   };
-  fc.assert(
+  await fc.assert(
     fc.property(
       count,
       fc.nat(7),

@@ -12,12 +12,7 @@ import { type Decision, emptyMarket, rulesOf, schema } from "./schema.ts";
 
 /** The commands that need nothing but an `OrderCopy` to be decided. */
 export type DryRunKind =
-  | "refund"
-  | "correct-refund"
-  | "return-units"
-  | "cancel"
-  | "set-payment"
-  | "move-money";
+  "refund" | "correct-refund" | "return-units" | "cancel" | "set-payment" | "move-money";
 
 /** The rows, as queries return them. The purchase has no orders if the named one does not exist. */
 export interface OrderCopy {

@@ -49,10 +49,7 @@ export type Refusal =
 /** The union of all replies and refusals that the features' commands can produce. */
 export type Decision = OneOf<FeatureCommandKind["replies"]> | Refused<Refusal>;
 export type Reply =
-  | Decision
-  | Replayed<Decision>
-  | OneOf<typeof plainReplies>
-  | ValueOf<typeof sessionOpened>;
+  Decision | Replayed<Decision> | OneOf<typeof plainReplies> | ValueOf<typeof sessionOpened>;
 export type JournalChangeKind = (FeatureCommandKind | PolicyWithChanges | FeatureTick)["changes"][number];
 export type JournalChange = OneOf<readonly JournalChangeKind[]> | ValueOf<typeof actorRecorded>;
 export type FeatureQuery = OneOf<ListedFeature["queries"]>;

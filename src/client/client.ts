@@ -659,7 +659,7 @@ export class BazaarClient {
   ): Promise<T.ForgetResult> {
     let orders = 0;
     const unshipped: number[] = [];
-    for (let after = "0"; ; ) {
+    for (let after = "0"; ;) {
       // `force` is sent even if false, so that a front-end that would erase without a check refuses the request.
       const wish = { ...(typeof customer === "object" ? customer : { customer }), after, force };
       const part = await this.#api.change("POST", "/customers/forget", wish, undefined, reply.forgotten);

@@ -16,7 +16,7 @@ export async function* followStock(
   of: LiveSubject,
   { signal, onInterruption }: Lasting,
 ): AsyncGenerator<LiveStock, never, undefined> {
-  for (let hasBegun = false; ; ) {
+  for (let hasBegun = false; ;) {
     try {
       for await (const update of streamOneConnection(api, of, signal)) {
         hasBegun = true;

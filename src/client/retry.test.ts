@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { backOffMs, mayHaveHappened, retryCause, waitBeforeRetryMs } from "./retry.ts";
 import type { AttemptOutcome } from "./transport.ts";
 
@@ -57,8 +57,8 @@ test("a write without an idempotency key is retried only if the failed attempt c
   assert.equal(retryCause(lostAfterSending, false), undefined);
 });
 
-test("the delay before a retry never exceeds the back-off limit, unless Retry-After asks for a longer one", () => {
-  fc.assert(
+test("the delay before a retry never exceeds the back-off limit, unless Retry-After asks for a longer one", async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 1_000 }),
       fc.double({ min: 0, max: 0.999, noNaN: true }),

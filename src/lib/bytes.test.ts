@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ByteReader, ByteWriter, DecodeError } from "./bytes.ts";
 import { anyCharacter } from "./characters.test-support.ts";
 
@@ -37,9 +37,9 @@ function readTypedValue(reader: ByteReader, { kind }: TypedValue): string | numb
   }
 }
 
-test("`ByteReader` reads back every value that a `ByteWriter` wrote, even after the writer has grown and been reset", () => {
+test("`ByteReader` reads back every value that a `ByteWriter` wrote, even after the writer has grown and been reset", async () => {
   const writer = new ByteWriter(4);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(arbitraryTypedValue), (items) => {
       writer.reset();
       for (const each of items) writeTypedValue(writer, each);
@@ -51,8 +51,8 @@ test("`ByteReader` reads back every value that a `ByteWriter` wrote, even after 
   );
 });
 
-test("`ByteReader` throws DecodeError on truncated input instead of reading past the end", () => {
-  fc.assert(
+test("`ByteReader` throws DecodeError on truncated input instead of reading past the end", async () => {
+  await fc.assert(
     fc.property(arbitraryTypedValue, (each) => {
       const writer = new ByteWriter();
       writeTypedValue(writer, each);
@@ -100,9 +100,9 @@ test("`patchU32` overwrites four bytes written earlier, without changing the byt
   assert.deepEqual([reader.u8(), reader.u32(), reader.string()], [9, 0xfedc_ba98, "behind it"]);
 });
 
-test("a `ByteWriter` can append any byte range of another `ByteWriter`", () => {
+test("a `ByteWriter` can append any byte range of another `ByteWriter`", async () => {
   const content = fc.uint8Array({ maxLength: 300, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(content, fc.nat(), fc.nat(), (bytes, a, b) => {
       const from = a % (bytes.length + 1);
       const to = from + (b % (bytes.length - from + 1));

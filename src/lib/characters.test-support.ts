@@ -2,7 +2,7 @@
  * A generator of Unicode characters for property tests. fast-check's `unit: "binary"` generates the same characters,
  * but first builds a table of all 1.1 million, which takes more than a second in each test file.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const firstSurrogateCode = 0xd800;
 const surrogateCount = 0x800;

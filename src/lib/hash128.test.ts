@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ByteReader, ByteWriter } from "./bytes.ts";
 import { equalHash, formatHash, type Hash128, HashSum, hash128, parseHash } from "./hash128.ts";
 
@@ -33,8 +33,8 @@ const arbitraryHash: fc.Arbitrary<Hash128> = fc.tuple(
 
 const hashToBigInt = (of: Hash128): bigint => BigInt(`0x${formatHash(of)}`);
 
-test("`HashSum` adds and subtracts hashes modulo 2^128, so removing all added hashes restores the initial sum", () => {
-  fc.assert(
+test("`HashSum` adds and subtracts hashes modulo 2^128, so removing all added hashes restores the initial sum", async () => {
+  await fc.assert(
     fc.property(arbitraryHash, fc.array(arbitraryHash, { maxLength: 8 }), (start, hashes) => {
       const sum = new HashSum(start);
       let expected = hashToBigInt(start);
@@ -53,8 +53,8 @@ test("`HashSum` adds and subtracts hashes modulo 2^128, so removing all added ha
   );
 });
 
-test("`parseHash` reverses `formatHash`, and returns undefined for text that is not 32 hexadecimal digits", () => {
-  fc.assert(fc.property(arbitraryHash, (each) => assert.deepEqual(parseHash(formatHash(each)), each)));
+test("`parseHash` reverses `formatHash`, and returns undefined for text that is not 32 hexadecimal digits", async () => {
+  await fc.assert(fc.property(arbitraryHash, (each) => assert.deepEqual(parseHash(formatHash(each)), each)));
   assert.equal(formatHash([1, 2, 3, 0xffff_ffff]), "ffffffff000000030000000200000001");
   const bad = ["", "0".repeat(31), "0".repeat(33), "G".repeat(32), `${"0".repeat(31)}\n`];
   for (const text of bad) assert.equal(parseHash(text), undefined, JSON.stringify(text));

@@ -86,8 +86,7 @@ export const surrender = frame(84, record("a message", { term: varint<Term>() })
  * - `all`: every reply.
  */
 export type InvalidationScope =
-  | { readonly kind: "items" | "lists"; readonly items: readonly ItemId[] }
-  | { readonly kind: "all" };
+  { readonly kind: "items" | "lists"; readonly items: readonly ItemId[] } | { readonly kind: "all" };
 
 const scopeKindCodec = choice(["items", "lists", "all"] as const);
 const itemIdsCodec = listUntilEnd(varint<ItemId>());

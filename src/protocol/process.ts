@@ -416,12 +416,7 @@ export type MemberChange =
 
 /** Why a membership change cannot begin now; see replication/raft/membership-changes.ts. */
 export type MemberChangeRefusal =
-  | "not-leading"
-  | "too-early"
-  | "pointless"
-  | "not-ready"
-  | "no-majority"
-  | "leads";
+  "not-leading" | "too-early" | "pointless" | "not-ready" | "no-majority" | "leads";
 
 /** For `check --deep`: the state hash of a replica, recomputed from the rows of its store (`Digest` in storage/store/port.ts). */
 export interface StateDigest {

@@ -1,5 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-/** The exports of `bazaar/testing`: a temporary market for a shop's tests. This folder must run under Node 20. */
+/** The exports of `bazaar/testing`: a temporary market for a shop's tests. */
 import { randomUUID } from "node:crypto";
 import { BazaarClient } from "../client/client.ts";
 import type { NewItem, NewItemWithoutQuantity } from "../client/types.ts";

@@ -3,9 +3,7 @@
  * directory at exit.
  *
  * Each line of standard input is a number of seconds to skip, and is answered by an `advanced` record on standard
- * output. The end of the input stops the market, so it never outlives its test. The standard streams are used instead
- * of an IPC channel because they survive when the launcher hands over from an older Node to a newer one. This file must
- * therefore run under the older Node too.
+ * output. The end of the input stops the market, so it never outlives its test.
  */
 import { rmSync } from "node:fs";
 import { createInterface } from "node:readline";

@@ -14,7 +14,7 @@ import { moduleUrl } from "../lib/module-url.ts";
  * Matches the environment variables that a test market must not inherit: the settings of the shop's real market, such
  * as its archive, and the test runner's hooks.
  */
-const withheldVariables = /^(OTEL_|BAZAAR_(?!DOWNLOAD_NODE$)|NODE_OPTIONS$|NODE_TEST_CONTEXT$)/;
+const withheldVariables = /^(OTEL_|BAZAAR_|NODE_OPTIONS$|NODE_TEST_CONTEXT$)/;
 const errorCharactersMax = 8_000;
 
 interface OutputRecord {

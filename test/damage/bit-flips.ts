@@ -47,7 +47,7 @@ function usedOffsets(bytes: Buffer, page: Page): Readonly<Record<"structure" | "
 }
 
 function* freeListOffsets(bytes: Buffer): Iterable<number> {
-  for (let trunk = bytes.readUInt32BE(32); trunk !== 0; ) {
+  for (let trunk = bytes.readUInt32BE(32); trunk !== 0;) {
     const start = (trunk - 1) * pageBytes;
     yield* range(start, 8 + 4 * bytes.readUInt32BE(start + 4));
     trunk = bytes.readUInt32BE(start);

@@ -8,7 +8,7 @@
  */
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { someCommand } from "../../lab/features/commands.test-support.ts";
 import { at, goods } from "../../src/app/fixture.test-support.ts";
 import {
@@ -65,8 +65,8 @@ function appendSampleIfNewShape<T>(type: string, codec: Codec<T>, value: T): voi
   appendFileSync(file("samples.jsonl"), `${line}\n`);
 }
 
-function randomEntries(seed: number): Uint8Array[] {
-  const random = fc.sample(someCommand, { seed, numRuns: 4_000 });
+async function randomEntries(seed: number): Promise<Uint8Array[]> {
+  const random = await fc.sample(someCommand, { seed, numRuns: 4_000 });
   // Start the history with a few commands that need the newest rules version. They must come early so that other
   // commands can refer to them, because generated commands refer only to low log positions.
   const opening = random
@@ -104,9 +104,9 @@ function visitEncodedValues(entries: readonly Uint8Array[], see: typeof appendSa
  * Tries seeds until it finds a random history that writes to every table added by the newest rules version, and returns
  * its entries.
  */
-function findHistoryCoveringNewTables(): Uint8Array[] {
+async function findHistoryCoveringNewTables(): Promise<Uint8Array[]> {
   for (let seed = 1; seed <= 100; seed++) {
-    const entries = randomEntries(seed);
+    const entries = await randomEntries(seed);
     const unwritten = new Set(
       schema.featureTables.filter(({ since }) => since === latestRules).map(({ name }) => name),
     );
@@ -116,7 +116,7 @@ function findHistoryCoveringNewTables(): Uint8Array[] {
   throw new Error("no random history writes to every new table; improve the generators in lab/features");
 }
 
-const entries = findHistoryCoveringNewTables();
+const entries = await findHistoryCoveringNewTables();
 await recordShopHistory();
 visitEncodedValues(entries, appendSampleIfNewShape);
 const history = { entries: entries.map(hex), ...(await replay(entries)) };

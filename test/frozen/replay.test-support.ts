@@ -92,7 +92,7 @@ export async function replay(entries: readonly Uint8Array[]): Promise<ReplaySumm
       states.push(...encodeState(schema, (await store.load()).state ?? marketState(market), 65_536));
     }
     const changes: Uint8Array[] = [];
-    for (let after = position(0); after < market.position; ) {
+    for (let after = position(0); after < market.position;) {
       const page = await store.changes({
         after,
         through: position(Math.min(after + 20, market.position)),

@@ -4,7 +4,7 @@
  * must be usable: a decoded state can be restored, and a decoded entry can be applied.
  */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { openShop, Shop } from "../../src/app/fixture.test-support.ts";
 import { decodeBatch, decodeCommand, decodeReply, restoreMarket, schema } from "../../src/app/schema.ts";
 import { ByteReader } from "../../src/lib/bytes.ts";

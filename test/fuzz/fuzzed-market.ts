@@ -71,7 +71,7 @@ interface ListedOrder {
 
 async function fetchAllOrders(fuzzed: FuzzedMarket): Promise<ListedOrder[]> {
   const orders: ListedOrder[] = [];
-  for (let before = ""; ; ) {
+  for (let before = ""; ;) {
     const page = await fuzzed.get(`/orders?limit=1000${before}`);
     orders.push(...(page.data as ListedOrder[]));
     if (page.next === undefined) return orders;

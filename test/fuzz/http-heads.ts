@@ -1,5 +1,5 @@
 /** Generators of valid and malformed paths, query strings and header lines for fuzzed HTTP requests. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { anyCharacter } from "../../src/lib/characters.test-support.ts";
 import { mostly, splitWords } from "./mutations.ts";
 

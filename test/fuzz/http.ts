@@ -32,7 +32,7 @@ export async function sendAndReceive(
   const received: Buffer[] = [];
   try {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    socket.on("data", (chunk) => received.push(chunk));
+    socket.on("data", (chunk: Buffer) => received.push(chunk));
     socket.on("error", () => undefined);
     // The server half-closes the connection after its last reply.
     socket.once("end", () => resolve());

@@ -2,7 +2,7 @@
  * Generates JSON that almost matches a schema. Numbers lie at and just beyond the schema's bounds, and sometimes there
  * is one error, either in a value or in the JSON syntax.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { anyCharacter } from "../../src/lib/characters.test-support.ts";
 import { mostly } from "./mutations.ts";
 

@@ -8,7 +8,7 @@
  * Raft vote is also stored in a separate file.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { CrashFiles } from "../../lab/sim/machines/crash-files.ts";
 import { OperatingFailure } from "../../src/lib/failure.ts";
 import { seededRandom } from "../../src/lib/random.ts";
@@ -189,7 +189,7 @@ async function readAllEntries(
   { firstIndex, lastIndex }: RecoveredLog,
 ): Promise<Map<number, string>> {
   const entries = new Map<number, string>();
-  for (let next = firstIndex; next <= lastIndex; ) {
+  for (let next = firstIndex; next <= lastIndex;) {
     const read = (await wal.read(next, 300)) ?? [];
     assert.ok(read.length > 0, `entry ${next} of ${firstIndex} to ${lastIndex} can be read`);
     for (const { index, term: ofTerm, payload } of read) entries.set(index, `${ofTerm}/${payload.join()}`);

@@ -2,7 +2,7 @@
  * Generates almost valid bytes by mutating valid encodings in ways that typically break decoders. Lengths and counts
  * are encoded as varints or 32-bit numbers, so boundary values of both kinds are inserted.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** Generates a `usual` value `weight` times as often as an `odd` value. */
 export function mostly<T>(usual: fc.Arbitrary<T>, weight: number, odd: fc.Arbitrary<T>): fc.Arbitrary<T> {

@@ -1,7 +1,7 @@
 /** Fuzz targets for the PyRO wire: the parser of Python literals, the frame decoders, and a daemon in memory. */
 import assert from "node:assert/strict";
 import { deflateSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { converse, frameOf, handshake } from "../../published/pyro/fixture.test-support.ts";
 import { frameFlags, frameTypes, readFrames } from "../../published/pyro/frame.ts";
 import { parseLiteral, writeLiteral } from "../../published/pyro/literal.ts";

@@ -3,7 +3,7 @@
  * request is *framed* if its end is unambiguous, so that the next request on the connection can be parsed. An unframed
  * request is always the last on its connection.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { anyCharacter } from "../../src/lib/characters.test-support.ts";
 import {
   brokenPaths,

@@ -5,7 +5,7 @@
  */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { schema } from "../../src/app/schema.ts";
 import { ByteReader } from "../../src/lib/bytes.ts";
 import { OperatingFailure } from "../../src/lib/failure.ts";

@@ -2,7 +2,7 @@
  * Defines fuzz targets, and runs their cases as fast-check properties, which also shrinks failing inputs. A failed case
  * can be replayed from its seed and its fast-check path.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../src/lib/bytes.ts";
 
 export interface FuzzFailure {
@@ -67,12 +67,15 @@ export async function runCases<T>(
 ): Promise<{ readonly count: number; readonly failures: readonly FuzzFailure[] }> {
   const replayed = path === undefined ? {} : { path, numRuns: 1 };
   const lane = (_: unknown, number: number): Promise<fc.RunDetails<[T]>> =>
-    fc.check(fc.asyncProperty(given, run), {
-      seed: seed + number,
-      numRuns: Math.ceil(count / lanes),
-      interruptAfterTimeLimit: ms,
-      markInterruptAsFailure: false,
-      ...replayed,
+    new Promise((resolve, reject) => {
+      fc.assert(fc.property(given, run), {
+        seed: seed + number,
+        numRuns: Math.ceil(count / lanes),
+        // The default plugins would throw at a failure, instead of reporting its details.
+        noDefaultPlugins: true,
+        plugins: [fc.interruptAfterTimeLimit(ms), () => ({ onAllRunsComplete: resolve })],
+        ...replayed,
+      }).catch(reject);
     });
   const results = await Promise.all(Array.from({ length: path === undefined ? lanes : 1 }, lane));
   const failures = results.flatMap((result): FuzzFailure[] => {

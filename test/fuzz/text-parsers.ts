@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseHistoryLine } from "../../lab/check/parse-line.ts";
 import { readValue } from "../../src/api/http/schemas/reader.ts";
 import { createQueryParser, decodePathSegment, freshnessParameters } from "../../src/api/http/schemas/url.ts";

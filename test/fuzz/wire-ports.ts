@@ -4,7 +4,7 @@
  * and no valid command as a front-end. It sends everything else: random bytes, and mutated frames. The only permitted
  * effect is that the peer's own connection is closed.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ByteReader } from "../../src/lib/bytes.ts";
 import { helloFrame } from "../../src/protocol/hello.ts";
 import { serviceFrames } from "../../src/protocol/service.ts";

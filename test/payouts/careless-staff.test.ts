@@ -11,7 +11,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { type Item, openShop, prices, type Shop, TruePurchase, ways } from "./true-books.ts";
@@ -148,32 +148,26 @@ test("whatever staff enter, no buyer gets too much, no debt is hidden, and the r
   let shop = await openShop(t);
   const seen = new Set<string>();
   const histories = fc.array(acts, { minLength: 2, maxLength: 6 });
-  const property = fc.asyncProperty(
-    openings,
-    items,
-    items,
-    histories,
-    async (opening, item, other, history) => {
-      // The fake replica scans all its orders for each list.
-      if (shop.world.market.orders.length > 100) shop = await openShop(t);
-      const purchases = await open(shop, opening, item, other);
-      for (const act of history) {
-        if (act.kind === "remedy") await followManual(purchases, act.pick, seen);
-        else await perform(purchases[act.pick % purchases.length] as TruePurchase, act);
-        if (act.program === "not run") continue;
-        for (const purchase of purchases) {
-          const { outcome, reason = outcome, amountMinor } = await purchase.payOut(act.program);
-          if (outcome === "failed" || outcome === "refused")
-            assert.ok(amountMinor >= purchase.owed, `${reason} ${amountMinor} understates ${purchase.owed}`);
-          seen.add(reason);
-          // Without a refund, only an overpayment is owed. The market cannot know of one in a payment that it cannot read.
-          if (purchase.owed > 0 && purchase.unmarked.length > 0)
-            assert.ok(await purchase.isListed(), `${reason} is not listed`);
-        }
+  const property = fc.property(openings, items, items, histories, async (opening, item, other, history) => {
+    // The fake replica scans all its orders for each list.
+    if (shop.world.market.orders.length > 100) shop = await openShop(t);
+    const purchases = await open(shop, opening, item, other);
+    for (const act of history) {
+      if (act.kind === "remedy") await followManual(purchases, act.pick, seen);
+      else await perform(purchases[act.pick % purchases.length] as TruePurchase, act);
+      if (act.program === "not run") continue;
+      for (const purchase of purchases) {
+        const { outcome, reason = outcome, amountMinor } = await purchase.payOut(act.program);
+        if (outcome === "failed" || outcome === "refused")
+          assert.ok(amountMinor >= purchase.owed, `${reason} ${amountMinor} understates ${purchase.owed}`);
+        seen.add(reason);
+        // Without a refund, only an overpayment is owed. The market cannot know of one in a payment that it cannot read.
+        if (purchase.owed > 0 && purchase.unmarked.length > 0)
+          assert.ok(await purchase.isListed(), `${reason} is not listed`);
       }
-      await followManual(purchases, history.length, seen);
-    },
-  );
+    }
+    await followManual(purchases, history.length, seen);
+  });
   await fc.assert(property, { numRuns: byDepth(30, 120, 600), seed: testSeed });
   const expected = byDepth(false, true, true)
     ? ["dashboard", "mark", "exceeds-payments", "failed", "no-payment", "shared", "shortfall", "surplus"]

@@ -11,7 +11,7 @@
  */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { BazaarClient, type PaymentProvider } from "../../src/client/index.ts";
 import { present } from "../../src/lib/assert.ts";
@@ -285,7 +285,7 @@ async function checkLaws(
   }
   const met = new Set<string>();
   let [evenStage, day]: [Stage | undefined, number] = [undefined, 0];
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.record({ item: items, manner: manners, isTaxed: fc.boolean() }),
     fc.array(acts, { minLength: 1, maxLength: 12, size: "max" }),
     fc.constantFrom<Method>("cash", "bank"),

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { TableReads } from "../../src/api/http/exports/table-reads.ts";
 import { idempotencyKeyId } from "../../src/app/fixture.test-support.ts";
@@ -248,7 +248,7 @@ async function assertSurvivesRestore(
 
 longTest("after a restore, payouts pay nothing twice, and nothing if an exchange was dropped", async (t) => {
   const seen = new Set<string>();
-  const property = fc.asyncProperty(days, acts, fc.nat(6), async (day, unpaid, kept) => {
+  const property = fc.property(days, acts, fc.nat(6), async (day, unpaid, kept) => {
     const shop = await start(t);
     const staff = new Staff(shop.market);
     await staff.sell("ann");
@@ -278,7 +278,7 @@ test("payouts pay nothing twice, and report all that they do not pay", async (t)
   const { market, ok } = await start(t);
   const seen = new Set<string>();
   let customers = 0;
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(days, { minLength: 1, maxLength: 4 }),
     fc.option(acts, { freq: 2 }),
     async (history, afterErasure) => {

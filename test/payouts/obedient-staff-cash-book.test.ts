@@ -7,7 +7,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "../../scripts/test-seed.ts";
 import type { CashBookRow } from "../../src/client/index.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
@@ -42,7 +42,7 @@ const periodOf = (day: number) => ({
 
 async function readDay({ market }: Shop, day: number, limit = 100): Promise<readonly CashBookRow[]> {
   const rows: CashBookRow[] = [];
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const page = await market.cashBook({ ...periodOf(day), limit, ...(after && { after }) });
     assert.ok(page.rows.length <= limit);
     rows.push(...page.rows);
@@ -165,7 +165,7 @@ for (const hasProgram of [false, true])
   test(`the cash book equals the till and the bank statement, ${hasProgram ? "with" : "without"} a payout program`, async (t) => {
     const kinds = new Set<string>();
     let [shop, day] = [await openShop(t), 0];
-    const property = fc.asyncProperty(fc.array(acts, { minLength: 6, maxLength: 16 }), async (drawn) => {
+    const property = fc.property(fc.array(acts, { minLength: 6, maxLength: 16 }), async (drawn) => {
       if (shop.world.market.orders.length > 40) shop = await openShop(t);
       const history = new History(shop, day, hasProgram);
       day += drawn.length + 1;

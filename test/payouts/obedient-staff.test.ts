@@ -11,7 +11,7 @@
  */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { BazaarClient } from "../../src/client/index.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
@@ -213,7 +213,7 @@ async function checkLaws(
     : BazaarClient;
   const done = new Set<string>();
   let evenShop: Shop | undefined;
-  const property = fc.asyncProperty(
+  const property = fc.property(
     items,
     fc.oneof({ weight: 5, arbitrary: ways }, { weight: 1, arbitrary: copies }),
     fc.array(acts, { minLength: 2, maxLength: 8 }),

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { Books } from "./provider-books.ts";
@@ -19,7 +19,7 @@ const turns = fc.array(fc.oneof(move, fc.constantFrom(...acts)), { maxLength: 8,
 
 test("programs that record pay each refund once, whatever staff do during a transfer", async (t) => {
   const { ok, market, newName } = await openShop(t);
-  const property = fc.asyncProperty(turns, async (history) => {
+  const property = fc.property(turns, async (history) => {
     const [books, first, other, difference] = [new Books(), newName("pi"), newName("pi"), newName("pi")];
     books.received.set(first, 6_400).set(other, 6_400).set(difference, 2_000);
     books.send(difference, 1, "failed");

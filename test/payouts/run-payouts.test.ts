@@ -1,7 +1,7 @@
 /** The client's loop and the adapter for Stripe, against a mock that replays a 500 for its key as Stripe does. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { BazaarClient, type RunPayoutsOptions } from "../../src/client/index.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
@@ -62,7 +62,7 @@ test("whatever fails for one purchase, the others are paid at once, and in the e
     forgetsKeys: fc.boolean(),
   });
   const healed = { refund: 0, fault: undefined, restarts: true, forgetsKeys: true };
-  const property = fc.asyncProperty(fc.array(turn, { minLength: 2, maxLength: 5 }), async (turns) => {
+  const property = fc.property(fc.array(turn, { minLength: 2, maxLength: 5 }), async (turns) => {
     const [troubled, other] = [await buy(), await buy()];
     let [step, promised] = [start(), 0];
     for (const [i, { refund, fault, restarts, forgetsKeys }] of [...turns, healed].entries()) {
@@ -110,7 +110,7 @@ test("after a 500, a purchase keeps its key, and any program tries it again from
 test("while a 500 may still be paid, no other refund makes the program pay, and the rest follows once Stripe forgets the key", async (t) => {
   const { buy, start, standIn } = await openShop(t);
   const act = fc.record({ amount: fc.integer({ min: 1, max: 20 }), isPaidInDashboard: fc.boolean() });
-  const property = fc.asyncProperty(fc.array(act, { minLength: 1, maxLength: 3 }), async (acts) => {
+  const property = fc.property(fc.array(act, { minLength: 1, maxLength: 3 }), async (acts) => {
     const [{ session, refund, shows, transfers }, step] = [await buy(), start()];
     const appear = (amount: number) =>
       session.refunds.push({

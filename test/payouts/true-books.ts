@@ -42,8 +42,7 @@ export type Way = (typeof ways)[number];
 export type TransferFate = "paid" | "failed" | "refused";
 
 type Statement =
-  | { readonly paid: "provider"; readonly reference: string }
-  | { readonly paid: "elsewhere" | "unpaid" };
+  { readonly paid: "provider"; readonly reference: string } | { readonly paid: "elsewhere" | "unpaid" };
 
 export interface Entry {
   readonly reference?: string | undefined;
@@ -220,7 +219,7 @@ export class TruePurchase {
 
   /** Whether the list of purchases that need staff has this one. */
   async isListed(filter: { readonly unpaid?: boolean } = {}): Promise<boolean> {
-    for (let before = this.number + 1; before > Math.min(...this.orders); ) {
+    for (let before = this.number + 1; before > Math.min(...this.orders);) {
       const { purchases, next } = await this.shop.market.purchasesInNeed({ ...filter, before, limit: 1 });
       if (purchases[0]?.orders.includes(this.number)) return true;
       before = Number(next ?? 0);

@@ -67,7 +67,7 @@ function startBuyers(hosts: readonly Market[]) {
   const acknowledged: { number: unknown; reference: string; atMs: number }[] = [];
   let isOver = false;
   const buyers = Array.from({ length: 8 }, async (_, buyer) => {
-    for (let i = 0; !isOver; ) {
+    for (let i = 0; !isOver;) {
       // In a normal test run, pause between orders to leave CPU time for the tests that run in parallel.
       if (!isFullDepth) await sleep(80);
       const reference = `buyer-${buyer}-${i}`;

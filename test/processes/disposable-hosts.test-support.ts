@@ -258,7 +258,7 @@ export class Shop {
   }
 
   async #buy(buyer: number): Promise<void> {
-    for (let turn = 0, isOpen = false; !this.#isStopped || (isOpen && this.#hosts.running.length > 0); ) {
+    for (let turn = 0, isOpen = false; !this.#isStopped || (isOpen && this.#hosts.running.length > 0);) {
       const { running } = this.#hosts;
       const url = `${running[(buyer + turn) % running.length]?.url}/orders`;
       const answer = await call(url, this.#order(buyer, turn)).catch(() => undefined);

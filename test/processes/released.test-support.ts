@@ -109,7 +109,7 @@ function pickExpectedFields(expected: unknown, given: unknown): unknown {
  */
 async function assertFeedMatchesRelease(url: string, expected: ReleasedPage): Promise<void> {
   const changes: unknown[] = [];
-  for (let after = 0; after < Number(expected.next); ) {
+  for (let after = 0; after < Number(expected.next);) {
     const { data, next } = JSON.parse((await call(`${url}&after=${after}`)).body);
     // Ignore the changes after the end of the expected page. A restore adds such changes, because it pauses the
     // market's sales.
@@ -126,7 +126,7 @@ async function assertFeedMatchesRelease(url: string, expected: ReleasedPage): Pr
 async function assertSearchMatchesRelease(url: string, expected: ReleasedPage): Promise<void> {
   const lowest = Number(expected.next ?? 0);
   const orders: unknown[] = [];
-  for (let before = ""; ; ) {
+  for (let before = ""; ;) {
     const { data, next = 0 } = JSON.parse((await call(`${url}${before}`)).body);
     orders.push(...data.filter(({ number }: { number: number }) => number >= lowest));
     if (Number(next) <= lowest) break;
@@ -138,7 +138,7 @@ async function assertSearchMatchesRelease(url: string, expected: ReleasedPage): 
 /** Compares the cash book with a recorded page that had all its rows. A page can end early at its time limit. */
 async function assertCashBookMatchesRelease(url: string, expected: ReleasedPage): Promise<void> {
   const rows: unknown[] = [];
-  for (let after = ""; ; ) {
+  for (let after = ""; ;) {
     const { data, next } = JSON.parse((await call(`${url}${after}`)).body);
     rows.push(...data);
     if (next === undefined) break;

@@ -68,7 +68,7 @@ const pages: SimulatedPage[] = [];
 
 async function measureUpdateDelays(seconds: number): Promise<PageMeasurement> {
   const probes: { readonly left: number; readonly sentMs: number }[] = [];
-  for (const untilMs = performance.now() + seconds * 1_000; performance.now() < untilMs; ) {
+  for (const untilMs = performance.now() + seconds * 1_000; performance.now() < untilMs;) {
     const sentMs = performance.now();
     const body = { name: item.name, quantity: 1 };
     const { number } = dataOf(await call(`http://127.0.0.1:${port}/orders`, { body }));

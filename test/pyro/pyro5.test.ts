@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PyroConnection } from "../../published/pyro/connection.ts";
 import {
   anyValue,
@@ -48,7 +48,7 @@ async function startPython(
 }
 
 test("serpent reads our literals, and we read serpent's", needsPyro, async () => {
-  const values = fc.sample(anyValue, sampling);
+  const values = await fc.sample(anyValue, sampling);
   const script =
     "print(json.dumps([serpent.dumps(serpent.loads(text.encode()), indent=i % 2).decode() for i, text in enumerate(given)]))";
   const texts: string[] = JSON.parse(await runPython(script, values.map(writeLiteral)));
@@ -64,7 +64,7 @@ test("random escapes and punctuation that we accept mean the same to serpent", n
     (text) => `'${text}'`,
   );
   const lists = textOf(..."()[],,12.e-+ \n", "None").map((text) => `[${text}]`);
-  const texts = fc.sample(
+  const texts = await fc.sample(
     fc.oneof(escapes, lists).filter((text) => tryDecode(() => parseLiteral(text)) !== undefined),
     sampling,
   );
@@ -162,7 +162,7 @@ test(
         value: { name: column("x".repeat(2_000)), price: column(Number.NaN) },
         headers: {},
       });
-      const values = fc.sample(anyValue, { seed: testSeed, numRuns: 200 });
+      const values = await fc.sample(anyValue, { seed: testSeed, numRuns: 200 });
       const calls = values.map((value) =>
         proxy.call({ ...callOf("echo"), kwargs: { value }, headers: { trace: "1" } }, never()),
       );

@@ -40,7 +40,7 @@ for (const [manager, install] of Object.entries({ npm: "ci", pnpm: "install" }))
     const tools = await createProjectWith(t, `pnpm@${versions.pnpm}`);
     const checkout = await createProjectWith(t);
     await checkout.run(`git -C '${root}' archive HEAD | tar -x`);
-    // Start from the system's Node, as a user does.
+    // A user has none of this checkout's tools.
     const path = process.env.PATH?.split(":")
       .filter((folder) => !folder.includes("node_modules"))
       .join(":");

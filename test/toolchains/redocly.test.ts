@@ -18,7 +18,7 @@ for (const { severity, ruleId, location } of await lint({ ref: "openapi.json", c
 const falseWarning = /^warn no-required-schema-properties-undefined \S+\/(not|dependentSchemas)\/.*\n/gm;
 
 test("the OpenAPI document passes Redocly's recommended rules", async (t) => {
-  const project = await createProjectWith(t, "@redocly/openapi-core@2.76.0");
+  const project = await createProjectWith(t, "@redocly/openapi-core@2.94.0");
   const document = openApiJson([...featureApis, { routes: operationalRoutes }], { resource: "stocks" });
   writeFiles(project, { "lint.mjs": lintSource, "openapi.json": document });
   assert.equal((await project.run("node lint.mjs")).replace(falseWarning, ""), "");

@@ -43,7 +43,7 @@ const config :Workerd.Config = (
 `;
 
 test("in a Cloudflare Worker, the client places orders, signs a buyer's token, and reports a lost reply as an unknown outcome", async (t) => {
-  const project = await createProjectWith(t, "workerd@1.20261211.1", clientPackage);
+  const project = await createProjectWith(t, "workerd@1.20270101.1", clientPackage);
   writeFiles(project, { "worker.js": workerSource });
   await project.run(`'${root}node_modules/.bin/esbuild' worker.js --bundle --format=esm --outfile=bundle.js`);
   const token = "token-of-the-operator";

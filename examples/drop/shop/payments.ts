@@ -25,13 +25,7 @@ import { stripe } from "./stripe.ts";
  * refunds it. `gone`: no order was placed, and nothing was charged.
  */
 export type PaymentOutcome =
-  | "unpaid"
-  | "pending"
-  | "failed"
-  | "ordered"
-  | "cancelled"
-  | "gone"
-  | RefundOutcome;
+  "unpaid" | "pending" | "failed" | "ordered" | "cancelled" | "gone" | RefundOutcome;
 
 type Session = Stripe.Checkout.Session;
 

@@ -1,7 +1,7 @@
 /** Plays a shop order by order, plants faults in its books, and expects `reconcile` to report exactly those. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { OrderOutcome } from "../../shopper/options.ts";
 import { renderPage } from "../report.ts";
 import { reconcile } from "./reconcile.ts";
@@ -42,7 +42,7 @@ const item = fc.record({
   fate: fc.constantFrom(...Object.values(fates)),
 });
 
-test("exactly the planted faults are reported, whether or not confirmations have numbers", () => {
+test("exactly the planted faults are reported, whether or not confirmations have numbers", async () => {
   const property = fc.property(fc.array(item), fc.boolean(), (items, isNumbered) => {
     const initial = new Map(items.map((_, i) => [`item ${i}`, 500 + i]));
     const logs = ["A", "B"].map((name) => ({
@@ -83,7 +83,7 @@ test("exactly the planted faults are reported, whether or not confirmations have
       planted,
     );
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
 const fish = { name: "fish", side: "buy", quantity: 2, outcome: "confirmed", number: 0 } as const;

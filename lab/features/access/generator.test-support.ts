@@ -1,5 +1,5 @@
 /** Generates random commands that manage API keys and access settings, for property tests. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { access } from "../../../src/features/access/feature.ts";
 import { scopes } from "../../../src/features/access/tables.ts";
 import { position } from "../../../src/lib/units.ts";

@@ -3,7 +3,7 @@
  * orders and holds use, or the rows that name nobody.
  */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { CommandOf } from "../../../src/app/schema.ts";
 import type { customers } from "../../../src/features/customers/feature.ts";
 import { orderNumber, position } from "../../../src/lib/units.ts";

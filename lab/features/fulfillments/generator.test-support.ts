@@ -1,6 +1,6 @@
 /** Random commands of the feature `fulfillments`. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { fulfillments } from "../../../src/features/orders/fulfillments.ts";
 import { itemId } from "../../../src/lib/units.ts";
 import { type CommandGenerator, earlyOrderNumber, requestId } from "../generator.test-support.ts";

@@ -1,6 +1,6 @@
 /** Generates random hold commands for property tests. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { CommandOf } from "../../../src/app/schema.ts";
 import type { holds } from "../../../src/features/holds/feature.ts";
 import type { Hash128 } from "../../../src/lib/hash128.ts";

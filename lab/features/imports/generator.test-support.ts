@@ -1,6 +1,6 @@
 /** Generates random commands that stage, commit and apply one spreadsheet import, for property tests. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { CommandOf } from "../../../src/app/schema.ts";
 import type { imports } from "../../../src/features/imports/feature.ts";
 import type { ImportRow } from "../../../src/features/imports/import-rows.ts";

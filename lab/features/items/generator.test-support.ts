@@ -1,6 +1,6 @@
 /** Random commands that add and edit items. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { at } from "../../../src/app/fixture.test-support.ts";
 import type { CommandOf } from "../../../src/app/schema.ts";
 import type { items } from "../../../src/features/items/feature.ts";

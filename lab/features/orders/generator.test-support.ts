@@ -1,6 +1,6 @@
 /** Generates random commands that place and cancel orders, for property tests. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { named } from "../../../src/app/fixture.test-support.ts";
 import type { CommandOf } from "../../../src/app/schema.ts";
 import type { orders } from "../../../src/features/orders/feature.ts";

@@ -3,7 +3,7 @@
  * their waiting-list entry. The entries use the same ids as the generated holds, so that generated hold commands also
  * confirm and release offers.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { CommandOf } from "../../../src/app/schema.ts";
 import type { waitingLists } from "../../../src/features/waiting-lists/feature.ts";
 import { itemId } from "../../../src/lib/units.ts";

@@ -2,7 +2,7 @@
  * Generates random commands about waiting-room sales, for property tests. Most sales are of an item that other
  * generated commands seldom use.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { sales } from "../../../src/app/features.ts";
 import type { CommandOf } from "../../../src/app/schema.ts";
 import { position, ticks } from "../../../src/lib/units.ts";

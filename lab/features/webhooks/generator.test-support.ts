@@ -1,6 +1,6 @@
 /** Generates random webhook commands for property tests. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { CommandOf } from "../../../src/app/schema.ts";
 import type { webhooks } from "../../../src/features/webhooks/feature.ts";
 import { position } from "../../../src/lib/units.ts";

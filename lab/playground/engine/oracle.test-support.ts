@@ -115,9 +115,9 @@ function readLog(name: string): ReadonlyMap<number, DiskEntry> {
   for (const path of files.paths.filter((each) => each.startsWith(`/${name}/log/`)).sort()) {
     const { buffer, byteOffset, length } = files.bytes(path);
     const file = Buffer.from(buffer, byteOffset, length);
-    for (let group = 64; file.toString("latin1", group + 8, group + 12) === "BZG1"; ) {
+    for (let group = 64; file.toString("latin1", group + 8, group + 12) === "BZG1";) {
       const [first, count] = [file.readUInt32LE(group + 24), file.readUInt32LE(group + 32)];
-      if (count > 0) for (let index = first; log.delete(index); ) index++;
+      if (count > 0) for (let index = first; log.delete(index);) index++;
       for (let i = 0, at = group + 48; i < count; i++) {
         const end = at + 12 + (file.readUInt32LE(at) & 0x7fff_ffff);
         const entry = decodeEntry(

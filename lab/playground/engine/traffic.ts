@@ -217,7 +217,7 @@ function describeBuyerHttp({ request, reply }: HttpPayload): FrameDescription {
 function splitFrames(bytes: Uint8Array): readonly Pick<SentFrame, "kind" | "body">[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const frames = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const start = at + frameHeaderBytes;
     at = start + view.getUint32(at, true);
     frames.push({ kind: view.getUint8(start - 1), body: new ByteReader(bytes, start, at) });

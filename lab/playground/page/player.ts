@@ -228,7 +228,7 @@ export class Player {
 
   /** Runs the animation loop forever. A hidden tab gets no frames, so its time stands still. */
   async play(): Promise<never> {
-    for (let last = performance.now(); ; ) {
+    for (let last = performance.now(); ;) {
       await new Promise(requestAnimationFrame);
       const passedMs = performance.now() - last;
       if (this.rate === 1 && passedMs < realTimeFrameMs) continue;

@@ -62,8 +62,7 @@ export interface Reply {
 }
 
 export type ItemAnswer =
-  | ({ readonly kind: "found"; readonly item: ReportedItem } & Reply)
-  | ({ readonly kind: "missing" } & Reply);
+  ({ readonly kind: "found"; readonly item: ReportedItem } & Reply) | ({ readonly kind: "missing" } & Reply);
 
 export type SearchAnswer = Reply & {
   readonly items: readonly ReportedItem[];

@@ -20,9 +20,7 @@ export type Request = HttpRequest;
  * the connection ended, so the request may or may not have taken effect.
  */
 export type Outcome =
-  | ({ readonly kind: "reply" } & HttpReply)
-  | { readonly kind: "refused" }
-  | { readonly kind: "lost" };
+  ({ readonly kind: "reply" } & HttpReply) | { readonly kind: "refused" } | { readonly kind: "lost" };
 
 class IncomingMessage extends EventEmitter {
   readonly method: string;

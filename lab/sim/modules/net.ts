@@ -262,7 +262,7 @@ export class Socket extends EventEmitter {
       this.#sendWhole(bytes);
       return;
     }
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = at + frameHeaderBytes + bytes.readUInt32LE(at);
       assert(end <= bytes.length, "whole frames are written at once");
       const frame = bytes.subarray(at, end);

@@ -6,13 +6,7 @@ import type { Refusal, Reply, Request } from "../../protocol/messages.ts";
  * a string is plain text.
  */
 export type Template =
-  | string
-  | number
-  | boolean
-  | null
-  | Each
-  | readonly Template[]
-  | { readonly [key: string]: Template };
+  string | number | boolean | null | Each | readonly Template[] | { readonly [key: string]: Template };
 
 /** A list with one `element` for each of the message's items or orders. */
 export class Each {

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { anyCharacter } from "../../lib/characters.test-support.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import { startWorldForTest } from "../../processes/frontend/test-support/fake-world.test-support.ts";
@@ -53,7 +53,7 @@ for (const dialect of dialectNames) {
     const world = await startWorldForTest(t, { dialect });
     const requests = Object.keys(dialects[dialect].answers);
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom(...requests),
         arbitraryArgument,
         arbitraryBody,

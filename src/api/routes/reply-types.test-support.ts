@@ -66,8 +66,7 @@ type ChangeMismatches<Show> = Show extends (
  * type of an order's lines, but a line gets its sku and its units to ship only when it is sold.
  */
 type Tolerated =
-  | `${string}item.uses.name`
-  | `${string}hold.lines.${"sku" | "uses.sku" | "fulfilled" | "unfulfilled"}`;
+  `${string}item.uses.name` | `${string}hold.lines.${"sku" | "uses.sku" | "fulfilled" | "unfulfilled"}`;
 
 type None<Paths extends Tolerated> = Paths;
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import { decodeTextFile, parseJsonText } from "./json-file.ts";
 
@@ -41,8 +41,8 @@ for (const [what, bytes, problem] of [
   });
 }
 
-test("arbitrary bytes are either decoded or refused with a message", () => {
-  fc.assert(
+test("arbitrary bytes are either decoded or refused with a message", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 12 }), (bytes) => {
       const decoded = decodeTextFile(bytes);
       assert.ok(
@@ -91,15 +91,15 @@ test("very deeply nested JSON is parsed, or refused with a message, without a st
   assert.match(refused.ok ? "" : refused.problem, /Unexpected token 'N'/);
 });
 
-test("valid JSON parses to the same value as with JSON.parse, and no field is wrongly reported as a duplicate", () => {
-  fc.assert(
+test("valid JSON parses to the same value as with JSON.parse, and no field is wrongly reported as a duplicate", async () => {
+  await fc.assert(
     fc.property(fc.json(), (text) => {
       assert.deepEqual(parseJsonText(text), { ok: true, value: JSON.parse(text), repeated: [] });
     }),
   );
 });
 
-test("invalid JSON always produces an error message", () => {
+test("invalid JSON always produces an error message", async () => {
   const pieces = fc.constantFrom(
     "{",
     "}",
@@ -118,7 +118,7 @@ test("invalid JSON always produces an error message", () => {
     "\u00a0",
     "null",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(pieces, { maxLength: 12 }), (parts) => {
       const parsed = parseJsonText(parts.join(""));
       assert.ok(parsed.ok || /\(line \d+ column \d+\)|Unexpected end/.test(parsed.problem), parts.join(""));

@@ -42,7 +42,7 @@ export function requireSqliteLibrary(): void {
     throw commandFailure(
       `SQLite's library, which Bazaar needs for its data, cannot be loaded: ${reported}`,
       ...causeAndRemedy(glibcVersion()),
-      `Or compile the library, with Node 24, Python, make and a C++20 compiler: \`npm run build-release --prefix ${quoteForShell(directory)}\`.`,
+      `Or compile the library, with Python, make and a C++20 compiler: \`npm run build-release --prefix ${quoteForShell(directory)}\`.`,
     );
   }
 }

@@ -44,7 +44,7 @@ async function resolveAnswer(
         )
       : usageFailure(`--${flag} ${quoteForMessage(given)} ${problem}.`);
   }
-  for (let errorLine = ""; ; ) {
+  for (let errorLine = ""; ;) {
     const typed = await ask(`${errorLine}${prompt} ${defaultAnswer && `[${defaultAnswer}] `}`);
     const answer = cleanText(typed.trim() || defaultAnswer);
     const problem = question.problem(answer);

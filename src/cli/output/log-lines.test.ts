@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { generators, someCommand } from "../../../lab/features/commands.test-support.ts";
 import {
   at,
@@ -52,10 +52,10 @@ function print(command: Command, reply: Reply): string {
   return formatEntryJson(entry) + formatEntryLines(entry);
 }
 
-test("no form of the log shows a personal text of any command, or of its outcome", () => {
+test("no form of the log shows a personal text of any command, or of its outcome", async () => {
   const markedOutcomes = new Set<string>();
   const ofEachKind = fc.tuple(...Object.values(generators).map(({ arbitrary }) => arbitrary));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(someCommand, { minLength: 40, maxLength: 80 }), ofEachKind, (history, others) => {
       const shop = openShop();
       const drawn: readonly AnyCommand[] = [...opening, ...history, ...others];

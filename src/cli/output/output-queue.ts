@@ -94,7 +94,7 @@ export class OutputQueue {
   /** Writes `lines`, retrying while the pipe is full. Returns the number of lines that could not be written. */
   async #write(lines: Buffer): Promise<number> {
     let rest = lines;
-    for (let pauseMs: number = retryMs.first; rest.length > 0; ) {
+    for (let pauseMs: number = retryMs.first; rest.length > 0;) {
       try {
         if (this.#hasPartialLine) await this.#target.write(Buffer.of(newline));
         this.#hasPartialLine = false;

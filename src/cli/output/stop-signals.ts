@@ -75,7 +75,7 @@ export function onOutputClosed(stop: () => void): void {
 
 /**
  * Under `npx bazaar`, calls `stop` when the parent shell exits. npx runs this program in a shell. A signal that ends npx also
- * ends that shell, but not every shell forwards the signal to this program. bin/hand-over.mjs does the same on an old Node.
+ * ends that shell, but not every shell forwards the signal to this program.
  */
 export function onShellExit(stop: () => void): void {
   // A market that `npx tsx deploy.ts` starts inherits the event too, and must outlive that script. npm may quote the name.

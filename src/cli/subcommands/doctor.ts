@@ -65,7 +65,7 @@ async function fetchData<Data>(data: string, path: string): Promise<Data | strin
 
 async function fetchRows<Row>(data: string, path: string): Promise<readonly Row[] | string> {
   const rows: Row[] = [];
-  for (let cursor = ""; ; ) {
+  for (let cursor = ""; ;) {
     const page = await fetchReply<readonly Row[]>(data, `${path}?limit=1000${cursor}`);
     if (typeof page === "string") return page;
     rows.push(...page.data);

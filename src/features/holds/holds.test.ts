@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { someCommand } from "../../../lab/features/commands.test-support.ts";
 import {
   findItem,
@@ -217,8 +217,8 @@ test("holds and the change feed are not yet available under rules version 3", ()
   assert.deepEqual(shop.journal, []);
 });
 
-test("saving and restoring a market's state preserves its active and ended holds, and their ordering", () => {
-  fc.assert(
+test("saving and restoring a market's state preserves its active and ended holds, and their ordering", async () => {
+  await fc.assert(
     fc.property(fc.array(someCommand, { minLength: 1, maxLength: 60 }), (commands) => {
       const shop = openShop();
       for (const command of commands) shop.run([command]);

@@ -314,7 +314,7 @@ export function expireHolds(transaction: Transaction): void {
     lines += holdSizeInLines(hold);
     expireHold(transaction, hold);
   }
-  for (let left = expiredLinesPerCommand; left > 0; ) {
+  for (let left = expiredLinesPerCommand; left > 0;) {
     const hold = tableIndexOf(market, holdsTable).ended.rows.oldest;
     if (hold === undefined || market.ticks - (hold.end?.tick ?? 0) < endedHoldTicks) break;
     left -= holdSizeInLines(hold);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { goods, idempotencyKeyId, named, openShop } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { itemId } from "../../lib/units.ts";
@@ -24,7 +24,7 @@ function shopWithHold(rules?: number) {
   return send;
 }
 
-test("after any renames, the names that a hold shows have the same effect as their ids", () => {
+test("after any renames, the names that a hold shows have the same effect as their ids", async () => {
   const step = fc.record({
     renamed: fc.nat(1),
     priceMinor: fc.constantFrom(5, 6),
@@ -57,7 +57,7 @@ test("after any renames, the names that a hold shows have the same effect as the
       if (reply.kind === "hold") shown = reply.hold.lines;
     }
   });
-  fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: 40 });
 });
 
 test("a former name is unknown under rules 11, and means the new item once one has taken it", () => {

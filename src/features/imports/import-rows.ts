@@ -81,7 +81,7 @@ export const importRow: Codec<ImportRow> = checked(
 );
 
 export function* decodeImportRows(rows: Uint8Array): Iterable<ImportRow> {
-  for (const reader = new ByteReader(rows); reader.remaining > 0; ) yield importRow.read(reader);
+  for (const reader = new ByteReader(rows); reader.remaining > 0;) yield importRow.read(reader);
 }
 
 /** The concatenated encodings of the rows. Decoding validates each row. */

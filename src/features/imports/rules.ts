@@ -199,7 +199,7 @@ export function applyImport(transaction: Transaction): number {
   if (part === undefined || !isAccepted) return 0;
   transaction.actor = rowsOf(market, importerTable).get(1)?.by;
   const reader = new ByteReader(part.rows);
-  for (let left = importRules.of(market).importCharactersPerCommand; reader.remaining > 0 && left > 0; ) {
+  for (let left = importRules.of(market).importCharactersPerCommand; reader.remaining > 0 && left > 0;) {
     const row = importRow.read(reader);
     const item = applyRow(transaction, row);
     if (item !== undefined && "source" in row)

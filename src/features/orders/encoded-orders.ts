@@ -22,7 +22,7 @@ const orderBodyCodec = record("an order", orderBody);
 /** Decodes the bytes that `EncodedOrders.bodies` returns. */
 export function decodeOrderRequests(bytes: Uint8Array): readonly OrderRequest[] {
   const orders: OrderRequest[] = [];
-  for (const reader = new ByteReader(bytes); reader.remaining > 0; ) {
+  for (const reader = new ByteReader(bytes); reader.remaining > 0;) {
     if (reader.u8() !== placeCommandCode)
       throw new DecodeError("expected an order, but found another kind of command");
     orders.push(orderBodyCodec.read(reader));

@@ -50,7 +50,7 @@ function countUpToEach(market: Market, items: Iterable<ItemId>, entries: readonl
   const sincePrevious = entries.map(() => 0);
   for (const id of items)
     for (const group of byItem.get(id)?.values() ?? [])
-      for (let counted = 0; counted < group.length; ) {
+      for (let counted = 0; counted < group.length;) {
         // Find the first of `entries` whose rank is at least that of the group's next entry.
         const i = countEntriesUpToRank(entries, rankOf(group[counted] as EntryRow) - 1);
         if (i === entries.length) break;

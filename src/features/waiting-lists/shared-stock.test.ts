@@ -78,7 +78,7 @@ test("a place counts the earlier entries for the same item, and those that need 
     });
     for (const limit of [1, 4, 100]) {
       const places = [];
-      for (let after = 0; places.length < entries.length; ) {
+      for (let after = 0; places.length < entries.length;) {
         const page = waitingListQueries[1].run(market, { kind: "waiting-list", after, limit });
         places.push(...page.map(({ waiting }) => waiting?.place));
         after = page.at(-1)?.waiting?.entry.position ?? assert.fail(`seed ${seed}`);

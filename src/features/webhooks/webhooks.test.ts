@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { at, goods, openShop, requestIdInSession, type Shop, tick } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { restoreMarket } from "../../app/schema.ts";
@@ -156,7 +156,7 @@ test("a market accepts at most 20 webhooks, and none under rules version 3", () 
   assert.equal(openShop(goods, 3).runOne({ ...more, id: requestIdInSession(0) }).kind, "refused");
 });
 
-test("whatever moves and late reports there are, only the current receiver advances or stops a webhook", () => {
+test("whatever moves and late reports there are, only the current receiver advances or stops a webhook", async () => {
   const step = fc.tuple(fc.constantFrom("move", "accept", "gone"), fc.constantFrom(url, `${url}/2`));
   const property = fc.property(fc.array(step, { minLength: 12 }), (steps) => {
     const shop = openShop();
@@ -184,7 +184,7 @@ test("whatever moves and late reports there are, only the current receiver advan
       );
     }
   });
-  fc.assert(property, { numRuns: 30 });
+  await fc.assert(property, { numRuns: 30 });
 });
 
 test("a move needs rules 12, and does not end a restore's pause", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { itemId, position } from "../../lib/units.ts";
 import { neutralizeFormulas, restoreFormulas } from "../cells/formula-text.ts";
 import { readPairs, writePairs } from "../cells/pair-list.ts";
@@ -212,7 +212,7 @@ test("reading an item file never throws, whatever random bytes the file contains
     fc.array(part, { maxLength: 60 }).map((parts) => Buffer.from(`name,price,quantity\n${parts.join("")}`)),
     fc.uint8Array({ maxLength: 200 }),
   );
-  await fc.assert(fc.asyncProperty(file, async (bytes) => void (await readFileRows(bytes))));
+  await fc.assert(fc.property(file, async (bytes) => void (await readFileRows(bytes))));
 });
 
 test("a file in another encoding is read if the user names the encoding", async () => {
@@ -230,10 +230,10 @@ test("rows that span chunk boundaries in a large file are read completely", asyn
   assert.ok(read1.every((row, i) => "name" in row && row.name === `Ä "${i}" second`));
 });
 
-test("exported text that looks like a formula gets an apostrophe, and an import restores the original text", () => {
+test("exported text that looks like a formula gets an apostrophe, and an import restores the original text", async () => {
   assert.equal(neutralizeFormulas("=1+1;-2", ","), "'=1+1;'-2");
   const characters = fc.constantFrom(...`'=+-@;,"\t\n ab`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: characters }), fc.constantFrom(",", ";"), (text, separator) => {
       const written = neutralizeFormulas(text, separator);
       assert.equal(restoreFormulas(written), text);
@@ -303,11 +303,11 @@ test("the rows of one item at several locations are merged", async () => {
   );
 });
 
-test("name=value pairs survive a round trip, whatever characters they contain", () => {
+test("name=value pairs survive a round trip, whatever characters they contain", async () => {
   const text = fc
     .string({ unit: fc.constantFrom(..."a;=\\ "), minLength: 1 })
     .filter((one) => one === one.trim());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.record({ name: text, value: text }, { noNullPrototype: true })), (pairs) => {
       assert.deepEqual(readPairs(writePairs(pairs)), pairs);
     }),

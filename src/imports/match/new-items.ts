@@ -78,7 +78,7 @@ async function* omittedItems(
   hasRow: (id: number) => boolean,
   market: MarketLookup,
 ): AsyncIterable<readonly ItemRow[]> {
-  for (let id = 1; ; ) {
+  for (let id = 1; ;) {
     const ids: number[] = [];
     for (; ids.length < importLimits.rowsPerBatch; id++) if (!hasRow(id)) ids.push(id);
     const page = await market.items({ ids, names: [], skus: [] });

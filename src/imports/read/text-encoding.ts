@@ -76,7 +76,6 @@ async function encodingQuestion(bytes: Uint8Array): Promise<Finding> {
 export const chunkBytes = 64 * 1024;
 
 function* decodeChunks(bytes: Uint8Array, encoding: string): Generator<string, void> {
-  // Without `stream`, Node 20 decodes Windows-1252 as Latin-1, which has no euro sign.
   const decoder = new TextDecoder(encoding);
   for (let start = 0; start < bytes.length; start += chunkBytes)
     yield decoder.decode(bytes.subarray(start, start + chunkBytes), { stream: true });

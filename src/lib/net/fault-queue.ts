@@ -90,7 +90,7 @@ export class FaultQueue {
   }
 
   #deliverUntil(dueMs: number): void {
-    for (let next = this.#heldChunks[this.#deliveredCount]; next !== undefined && next.dueMs <= dueMs; ) {
+    for (let next = this.#heldChunks[this.#deliveredCount]; next !== undefined && next.dueMs <= dueMs;) {
       this.#deliveredCount++;
       this.#heldBytes -= next.bytes.length + chunkOverheadBytes;
       this.#removeDelivered();

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FaultQueue } from "./fault-queue.ts";
 import { LinkFaults, type LinkRules, linkFaultBetween, noLinkRules } from "./link-faults.ts";
 
@@ -56,8 +56,8 @@ const arbitraryQueueAction = fc.oneof(
   fc.record({ kind: fc.constant("setFault" as const), fault: arbitraryFault }),
 );
 
-test("`FaultQueue` delivers every chunk in order, whatever network faults are injected", () => {
-  fc.assert(
+test("`FaultQueue` delivers every chunk in order, whatever network faults are injected", async () => {
+  await fc.assert(
     fc.property(arbitraryFault, fc.array(arbitraryQueueAction, { maxLength: 60 }), (first, steps) => {
       const passed: number[] = [];
       let dice = 0;

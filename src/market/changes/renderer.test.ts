@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { anyCharacter } from "../../lib/characters.test-support.ts";
 import { itemId, orderNumber, position } from "../../lib/units.ts";
 import type { OrderRow } from "../tables/rows.ts";
@@ -22,8 +22,8 @@ test("an amount in minor units is formatted as an exact decimal without trailing
   for (const [minor, decimals, text] of cases) assert.equal(formatMinorUnits(minor, decimals), text);
 });
 
-test("any amount formatted as a decimal converts back to the same number of minor units", () => {
-  fc.assert(
+test("any amount formatted as a decimal converts back to the same number of minor units", async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), fc.integer({ min: 0, max: 4 }), (minor, decimals) => {
       const [whole, fraction = ""] = formatMinorUnits(minor, decimals).split(".");
       assert.equal(BigInt(`${whole}${fraction.padEnd(decimals, "0")}`), BigInt(minor));
@@ -93,9 +93,9 @@ test("retrying an order returns the original reply, even though reading the orde
   assert.deepEqual([placed.status, "cancelledAt" in placed], ["filled", false]);
 });
 
-test("an item's name survives rendering as JSON and parsing, whatever characters it has", () => {
+test("an item's name survives rendering as JSON and parsing, whatever characters it has", async () => {
   const item = { id: itemId(1), priceMinor: 1, quantity: 1, volume: 0, supplied: 1, changed: position(1) };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: anyCharacter }), (name) => {
       const shown = JSON.parse(createRenderer("USD").item({ ...item, name })) as { name: string };
       assert.equal(shown.name, name);
@@ -108,8 +108,8 @@ const anyRenderer = fc
   .tuple(fc.nat(4), fc.constantFrom("staff", "public", "public-without-figures"))
   .map(([digits, audience]) => createRenderer("USD", digits).for(audience));
 
-test("the prices of orders and items are written with all their digits, also if they have 16", () => {
-  fc.assert(
+test("the prices of orders and items are written with all their digits, also if they have 16", async () => {
+  await fc.assert(
     fc.property(anyRenderer, anyAmount, (renderer, priceMinor) => {
       const price = formatMinorUnits(priceMinor, renderer.digits);
       const line = { id: itemId(1), name: "tux", quantity: 1, priceMinor };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { someCommand } from "../../../lab/features/commands.test-support.ts";
 import { stageImportCommand } from "../../../lab/features/imports/generator.test-support.ts";
 import {
@@ -61,8 +61,8 @@ function throwsDecodeError(decode: () => unknown): boolean {
   }
 }
 
-test("a batch of commands is the same after encoding and decoding", () => {
-  fc.assert(
+test("a batch of commands is the same after encoding and decoding", async () => {
+  await fc.assert(
     fc.property(someCommands, fc.maxSafeNat(), (list, when) => {
       const batch = { at: when, commands: [bootstrapGoods, ...list] };
       assert.deepEqual(decodeBatch(encodeBatch(when, batch.commands.map(encodeCommand))), batch);
@@ -70,9 +70,9 @@ test("a batch of commands is the same after encoding and decoding", () => {
   );
 });
 
-test("replies and rows of every kind are the same after encoding and decoding", () => {
+test("replies and rows of every kind are the same after encoding and decoding", async () => {
   const kinds = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(someCommands, (list) => {
       const shop = openShop();
       // Add one cancellation that succeeds. Most randomly generated ones refer to no existing order.
@@ -156,8 +156,8 @@ test("every built-in market is the same after encoding and decoding, and has its
   assert.equal(hashes.size, builtinMarkets.size);
 });
 
-test("decoding random bytes throws nothing but DecodeError", () => {
-  fc.assert(
+test("decoding random bytes throws nothing but DecodeError", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       throwsDecodeError(() => decodeBatch(bytes));
       throwsDecodeError(() => decodeBatch(Uint8Array.of(2, ...bytes)));
@@ -168,8 +168,8 @@ test("decoding random bytes throws nothing but DecodeError", () => {
   );
 });
 
-test("a log entry with a flipped bit either fails to decode or can be applied without throwing", () => {
-  fc.assert(
+test("a log entry with a flipped bit either fails to decode or can be applied without throwing", async () => {
+  await fc.assert(
     fc.property(someCommands, fc.nat(), fc.integer({ min: 0, max: 7 }), (list, where, bit) => {
       const bytes = encodeBatch(at, list.map(encodeCommand));
       bytes[where % bytes.length] = (bytes[where % bytes.length] ?? 0) ^ (1 << bit);
@@ -182,8 +182,8 @@ test("a log entry with a flipped bit either fails to decode or can be applied wi
   );
 });
 
-test("decoding damaged or truncated replies throws nothing but DecodeError", () => {
-  fc.assert(
+test("decoding damaged or truncated replies throws nothing but DecodeError", async () => {
+  await fc.assert(
     fc.property(someCommands, fc.nat(), fc.integer({ min: 0, max: 7 }), (list, where, bit) => {
       for (const reply of openShop().run(list).replies) {
         const bytes = encodeReply(reply);

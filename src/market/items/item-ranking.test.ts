@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { goods, openShop } from "../../app/fixture.test-support.ts";
 import { ItemRanking, type ItemRankingQuery, type ItemSortOrder, itemRankOf } from "./item-ranking.ts";
 
@@ -13,9 +13,9 @@ const items = fc.array(
   },
 );
 
-test("paging through a sorted item list returns each matching item once and in order, for any page size", () => {
+test("paging through a sorted item list returns each matching item once and in order, for any page size", async () => {
   const orders = fc.constantFrom<ItemSortOrder>("id", "name", "stock", "sales");
-  fc.assert(
+  await fc.assert(
     fc.property(
       items,
       orders,
@@ -28,7 +28,7 @@ test("paging through a sorted item list returns each matching item once and in o
         const { market } = openShop({ ...goods, items: definitions });
         const query: ItemRankingQuery = { sort, limit, ...(most !== null && { maxQuantity: most }) };
         const found = [];
-        for (let after: ItemRankingQuery["after"]; ; ) {
+        for (let after: ItemRankingQuery["after"]; ;) {
           const page = new ItemRanking(market, { ...query, ...(after && { after }) }).run() ?? [];
           found.push(...page);
           const last = page.at(-1);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import { itemId } from "../../lib/units.ts";
 import { normalizeForSearch } from "../values/search-text.ts";
@@ -120,8 +120,8 @@ function addItems(table: ItemTable<NamedItem>, items: readonly { name: string; t
   for (const { name, texts } of items) addItem(table, `${name}${table.items.length}`, texts);
 }
 
-test("a search finds the same items as a simple reference implementation", () => {
-  fc.assert(
+test("a search finds the same items as a simple reference implementation", async () => {
+  await fc.assert(
     fc.property(
       fc.array(someItem, { maxLength: 3 * itemsPerBlock, size: "max" }),
       fc.array(someFilter, { minLength: 1, maxLength: 20 }),
@@ -135,10 +135,10 @@ test("a search finds the same items as a simple reference implementation", () =>
   );
 });
 
-test("if items change while a search is paused, its results reflect the items as they are when the search finishes", () => {
+test("if items change while a search is paused, its results reflect the items as they are when the search finishes", async () => {
   const manyBlocks = 40;
   const change = fc.record({ at: fc.nat(manyBlocks * itemsPerBlock - 1), texts: someTitleAndTopic });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(someItem, { minLength: 1, maxLength: 9 }),
       someFilter,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import type { Adjustment } from "../tables/order-details.ts";
 import { type PricedLines, sum, sumOfAdjustments } from "./allocation/line-shares.ts";
@@ -136,7 +136,7 @@ function toRefundSteps(paid: number, wishes: readonly RefundRequest[]): readonly
   return [...steps, { kind: "cancellation", refundId: wishes.length, refundMinor: left() }];
 }
 
-test("for random orders and refunds, each breakdown adds up to its refund, and all breakdowns add up to the payment", () => {
+test("for random orders and refunds, each breakdown adds up to its refund, and all breakdowns add up to the payment", async () => {
   const check = (prices: number[], adjustments: Adjustment[], wishes: RefundRequest[]): void => {
     const paid = 2 * sum(prices) + sumOfAdjustments(adjustments);
     fc.pre(
@@ -162,7 +162,7 @@ test("for random orders and refunds, each breakdown adds up to its refund, and a
     assert.deepEqual(new Set([...parts, ...taxes.values()]), new Set([0]));
   };
   const wishes = fc.array(fc.tuple(amount, fc.nat(5), adjustmentTarget, fc.boolean()));
-  fc.assert(fc.property(fc.tuple(amount, amount, amount), fc.array(adjustment), wishes, check), {
+  await fc.assert(fc.property(fc.tuple(amount, amount, amount), fc.array(adjustment), wishes, check), {
     numRuns: byDepth(100, 500, 20_000),
   });
 });

@@ -41,7 +41,7 @@ export class SalesByItem {
    * the bytes are damaged.
    */
   add(piece: Uint8Array): void {
-    for (const reader = new ByteReader(piece); reader.remaining > 0; ) {
+    for (const reader = new ByteReader(piece); reader.remaining > 0;) {
       const id = reader.varint();
       if (2 * id >= this.#sums.length) this.#grow(id);
       if (this.#sums[2 * id] === 0) this.#ids.push(id);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { someCommand } from "../../../lab/features/commands.test-support.ts";
 import {
   acknowledgement,
@@ -51,8 +51,8 @@ function splitIntoEntries(list: readonly Command[], lengths: readonly number[]):
   return entries;
 }
 
-test("a market whose state was replaced by another market's state then behaves exactly like that market", () => {
-  fc.assert(
+test("a market whose state was replaced by another market's state then behaves exactly like that market", async () => {
+  await fc.assert(
     fc.property(someCommands, someCommands, someCommands, (own, others, further) => {
       const replaced = openShop();
       replaced.run(own);
@@ -66,8 +66,8 @@ test("a market whose state was replaced by another market's state then behaves e
   );
 });
 
-test("after any commands, each item's free and held units equal its supply minus its net sales", () => {
-  fc.assert(
+test("after any commands, each item's free and held units equal its supply minus its net sales", async () => {
+  await fc.assert(
     fc.property(someCommands, someEntrySizes, (list, lengths) => {
       const shop = openShop();
       for (const entry of splitIntoEntries(list, lengths)) shop.run(entry);
@@ -105,8 +105,8 @@ test("after any commands, each item's free and held units equal its supply minus
   );
 });
 
-test("after any commands, the state hash equals the sum of the hashes of all rows written so far", () => {
-  fc.assert(
+test("after any commands, the state hash equals the sum of the hashes of all rows written so far", async () => {
+  await fc.assert(
     fc.property(someCommands, someEntrySizes, (list, lengths) => {
       const shop = openShop();
       for (const entry of splitIntoEntries(list, lengths)) {
@@ -121,12 +121,12 @@ test("after any commands, the state hash equals the sum of the hashes of all row
   );
 });
 
-test("how commands are grouped into log entries does not affect replies, state or published hashes", () => {
+test("how commands are grouped into log entries does not affect replies, state or published hashes", async () => {
   // Leave out customer erasures. An erasure affects only what earlier log entries stored, so its result does depend on
   // the grouping.
   const command = someCommand.filter(({ kind }) => kind !== "forget-customer");
   const many = fc.array(command, { minLength: 1, maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(many, someEntrySizes, (list, lengths) => {
       // Prepend enough commands that a state hash is published in the middle of the list.
       const quiet = Array.from({ length: hashEveryCommands - 5 }, () => acknowledgement(0));
@@ -142,8 +142,8 @@ test("how commands are grouped into log entries does not affect replies, state o
   );
 });
 
-test("a market restored from a saved state gives the same results for later commands as the original", () => {
-  fc.assert(
+test("a market restored from a saved state gives the same results for later commands as the original", async () => {
+  await fc.assert(
     fc.property(someCommands, someCommands, someEntrySizes, (before, after, lengths) => {
       const shop = openShop();
       for (const entry of splitIntoEntries(before, lengths)) shop.run(entry);
@@ -158,8 +158,8 @@ test("a market restored from a saved state gives the same results for later comm
   );
 });
 
-test("a log entry has the same effect after it is encoded and decoded", () => {
-  fc.assert(
+test("a log entry has the same effect after it is encoded and decoded", async () => {
+  await fc.assert(
     fc.property(someCommands, (list) => {
       const [plain, decoded] = [openShop(), openShop()];
       const batch = decodeBatch(encodeBatch(at, list.map(encodeCommand)));
@@ -168,8 +168,8 @@ test("a log entry has the same effect after it is encoded and decoded", () => {
   );
 });
 
-test("one request id never places two orders, however commands are repeated and grouped into entries", () => {
-  fc.assert(
+test("one request id never places two orders, however commands are repeated and grouped into entries", async () => {
+  await fc.assert(
     fc.property(someCommands, someEntrySizes, (list, lengths) => {
       const shop = openShop();
       const filled = new Set<string>();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { position, sessionId, ticks } from "../../lib/units.ts";
 import type { ReplyWithHash } from "./session-replies.ts";
 import {
@@ -28,14 +28,14 @@ function makeStoredReply(sequence: number): ReplyWithHash {
   return { sequence, answer, hash: [0, 0, 0, 0] };
 }
 
-test("a session's ring buffer of stored replies behaves like a map, for consecutive and for scattered sequence numbers", () => {
+test("a session's ring buffer of stored replies behaves like a map, for consecutive and for scattered sequence numbers", async () => {
   const sequence = fc.oneof(
     fc.nat({ max: 600 }),
     fc.nat({ max: 20 }).map((n) => n * 256),
     fc.maxSafeNat(),
   );
   const steps = fc.array(fc.tuple(fc.boolean(), sequence), { maxLength: 600, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (list) => {
       const [answers, model] = [emptySessionReplies(), new Map<number, ReplyWithHash>()];
       for (const [adding, at] of list) {

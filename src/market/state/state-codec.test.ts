@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { someCommand } from "../../../lab/features/commands.test-support.ts";
 import { named, openShop, order, requestIdInSession, Shop, tick } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
@@ -36,10 +36,10 @@ function stateAfter(list: readonly Command[]): MarketState {
   return marketState(shop.market);
 }
 
-test("a market's state is the same after encoding and decoding", () => {
+test("a market's state is the same after encoding and decoding", async () => {
   let sessions = 0;
   let answers = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(someCommands, (list) => {
       const state = stateAfter(list);
       sessions = Math.max(sessions, state.sessions.length);
@@ -66,8 +66,8 @@ test("a state encodes to the same bytes for any requested chunk size, and no chu
   }
 });
 
-test("a market restored from an encoded state gives the same replies to later commands as the original", () => {
-  fc.assert(
+test("a market restored from an encoded state gives the same replies to later commands as the original", async () => {
+  await fc.assert(
     fc.property(someCommands, someCommands, (before, after) => {
       const shop = openShop();
       shop.run(before);
@@ -87,8 +87,8 @@ test("a market's latest state hashes, which replicas compare, survive encoding a
   assert.deepEqual(decodeWholeState(encodeWholeState(state)).counters.hashes, state.counters.hashes);
 });
 
-test("decoding a corrupted market state either throws DecodeError or returns a state that loads without error", () => {
-  fc.assert(
+test("decoding a corrupted market state either throws DecodeError or returns a state that loads without error", async () => {
+  await fc.assert(
     fc.property(someCommands, fc.nat(), fc.integer({ min: 0, max: 7 }), (list, where, bit) => {
       const bytes = encodeWholeState(stateAfter(list));
       assert.throws(() => decodeWholeState(bytes.subarray(0, where % bytes.length)), DecodeError);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { someCommand } from "../../../lab/features/commands.test-support.ts";
 import { openShop } from "../../app/fixture.test-support.ts";
 import { readChangeRow, schema } from "../../app/schema.ts";
@@ -21,8 +21,8 @@ function netMovementsByItem(movements: readonly StockMovement[]): readonly strin
   return sums.filter((line) => !line.endsWith(": 0 0")).sort();
 }
 
-test("for every command, the change feed reports the same stock movements that the stock ledger recorded", () => {
-  fc.assert(
+test("for every command, the change feed reports the same stock movements that the stock ledger recorded", async () => {
+  await fc.assert(
     fc.property(fc.array(someCommand, { maxLength: 80, size: "max" }), (commands) => {
       const shop = openShop();
       for (const command of commands) {

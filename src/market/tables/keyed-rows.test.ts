@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ChangeSet, KeyedRows } from "./keyed-rows.ts";
 import {
   cell,
@@ -58,8 +58,8 @@ test("a change set lists only the last write or removal of each row", () => {
 });
 
 for (const table of sampleTables) {
-  test(`table ${table.name}: after random puts and removals, KeyedRows has the same rows and size as a simple model`, () => {
-    fc.assert(
+  test(`table ${table.name}: after random puts and removals, KeyedRows has the same rows and size as a simple model`, async () => {
+    await fc.assert(
       fc.property(someEdits(table), (made) => {
         const rows = new KeyedRows(table);
         for (const edit of made) "put" in edit ? rows.set(edit.put) : rows.delete(edit.remove);
@@ -69,8 +69,8 @@ for (const table of sampleTables) {
     );
   });
 
-  test(`table ${table.name}: replaying a change set (removals first, then stored rows) has the same effect as the original edits`, () => {
-    fc.assert(
+  test(`table ${table.name}: replaying a change set (removals first, then stored rows) has the same effect as the original edits`, async () => {
+    await fc.assert(
       fc.property(someEdits(table), someEdits(table), (earlier, made) => {
         const changes = new ChangeSet();
         for (const edit of made)

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { HashSum } from "../../lib/hash128.ts";
 import { MemoryTable } from "./memory-table.ts";
 import {
@@ -39,8 +39,8 @@ function hashOfRows(of: Table<Cell>, rows: readonly Cell[]): HashSum {
 }
 
 for (const sample of sampleTables) {
-  test(`table ${sample.name}: every put and removal keeps the state hash and the table's index up to date`, () => {
-    fc.assert(
+  test(`table ${sample.name}: every put and removal keeps the state hash and the table's index up to date`, async () => {
+    await fc.assert(
       fc.property(someEdits(sample), someEdits(sample), (earlier, made) => {
         const loaded = expectedRows(sample, earlier);
         const memory = new MemoryTable(withMirrorIndex(sample), loaded);

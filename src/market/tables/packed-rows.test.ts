@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type CodecValue, optional, record, string, varint } from "../../lib/codec.ts";
 import { PackedRows, seedCustomerHashes } from "./packed-rows.ts";
 
@@ -26,12 +26,12 @@ const someRow = fc.record(
 );
 const positionsOf = (rows: readonly Row[]) => rows.map(({ position }) => position).sort();
 
-test("packed rows behave like a Map, and are found by id and by any spelling of their customer", () => {
+test("packed rows behave like a Map, and are found by id and by any spelling of their customer", async () => {
   const edits = fc.array(fc.oneof(someRow, someRow, somePosition, fc.constant("oldest" as const)), {
     maxLength: 200,
     size: "max",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(edits, (all) => {
       const [packed, model] = [new PackedRows(codec, ({ id }) => id), new Map<number, Row>()];
       for (const edit of all) {

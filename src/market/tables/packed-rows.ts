@@ -170,7 +170,7 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
     const slots = this.#slots;
     const found: number[] = [];
     let links = this.#buckets;
-    for (let link = this.#bucketOf(hash); links[link] !== 0; ) {
+    for (let link = this.#bucketOf(hash); links[link] !== 0;) {
       const node = links[link] as number;
       const slot = node - (node % slotLength);
       if (slots[slot + 1] === removed) links[link] = slots[node + 1] as number;

@@ -1,5 +1,5 @@
 /** Two small tables, random edits of them, and a plain model of the resulting rows. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type CodecValue, record, string, varint } from "../../lib/codec.ts";
 import type { KeyPrefix } from "./keyed-rows.ts";
 import { type Table, table } from "./table.ts";

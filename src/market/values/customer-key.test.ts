@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { anyCharacter } from "../../lib/characters.test-support.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import { customerKey } from "./customer-key.ts";
@@ -29,7 +29,7 @@ test("normalising a customer id that is not an e-mail address keeps its case", (
     assert.equal(customerKey(id), id);
 });
 
-test("a normalised customer name is non-empty, within the length limit, and unchanged by normalising it again", () => {
+test("a normalised customer name is non-empty, within the length limit, and unchanged by normalising it again", async () => {
   const unit = fc.oneof(anyCharacter, fc.constantFrom(..."İΣςA@. \u200B\u0301\u0307\u0344\u0958"));
   const text = fc.string({ unit, maxLength: 60 });
   const address = fc.tuple(text, text).map(([local, domain]) => `${local}@${domain}.org`);
@@ -38,7 +38,7 @@ test("a normalised customer name is non-empty, within the length limit, and unch
     const key = customerKey(customer);
     return key !== "" && customerKey(key) === key && !exceedsNameLength(key);
   };
-  fc.assert(fc.property(fc.oneof(text, address), holds), { numRuns: byDepth(300, 3_000), examples });
+  await fc.assert(fc.property(fc.oneof(text, address), holds), { numRuns: byDepth(300, 3_000), examples });
 });
 
 test("customer names normalise the same under this version of Node as when rules version 5 was released", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { cleanName, newNameProblem, newTextProblem } from "./names.ts";
 
 for (const [written, clean] of [
@@ -20,9 +20,9 @@ for (const [written, clean] of [
   });
 }
 
-test("cleaning the white space of a name a second time changes nothing", () => {
+test("cleaning the white space of a name a second time changes nothing", async () => {
   const text = fc.string({ unit: fc.constantFrom(" ", "\t", "\n", "\u00a0", "\u2003", "a", "É", "😀") });
-  fc.assert(fc.property(text, (written) => cleanName(cleanName(written)) === cleanName(written)));
+  await fc.assert(fc.property(text, (written) => cleanName(cleanName(written)) === cleanName(written)));
 });
 
 test("the item names `.` and `..` are refused because URLs cannot contain them, but `...` and `a/../b` are accepted", () => {

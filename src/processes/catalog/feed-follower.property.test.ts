@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { someCommand } from "../../../lab/features/commands.test-support.ts";
 import { goods, idempotencyKeyId, named, order } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
@@ -156,9 +156,9 @@ class World {
   }
 }
 
-test("under random faults, a catalog serves the right items at a position that never decreases, and finally catches up", () => {
+test("under random faults, a catalog serves the right items at a position that never decreases, and finally catches up", async () => {
   const indexes = fc.array(fc.nat(10), { minLength: replicaCount, maxLength: replicaCount });
-  fc.assert(
+  await fc.assert(
     fc.property(
       randomEntries,
       indexes,

@@ -60,7 +60,7 @@ export function externalLogReader(url: string): ReadStoredLog {
     let next = from;
     return await withEngine(url, async (engine) => {
       const { base = logStart, last = 0 } = (await engine.read()) ?? {};
-      for (next = Math.max(next, base.index + 1); next <= last; ) {
+      for (next = Math.max(next, base.index + 1); next <= last;) {
         const firstRequested = next;
         for (const chunk of await engine.chunks(logIndex(next - 1), engineLimits.readBytes)) {
           if (chunk.first > next) break;

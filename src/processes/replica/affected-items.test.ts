@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { someCommand } from "../../../lab/features/commands.test-support.ts";
 import {
   acknowledgement,
@@ -62,10 +62,10 @@ function scopeIncludesChanges(
  * Appends random entries built from these commands, and applies them with a lag of up to three entries. Each entry's
  * invalidation is computed when the entry is appended. Asserts that it covers every item that the entry changes.
  */
-function assertInvalidationsAreComplete(definition: typeof goods, command: fc.Arbitrary<Command>): void {
+async function assertInvalidationsAreComplete(definition: typeof goods, command: fc.Arbitrary<Command>) {
   const entries = fc.array(fc.array(command, { minLength: 1, maxLength: 6 }), { maxLength: 25 });
-  const lags = fc.infiniteStream(fc.integer({ min: 0, max: 3 }));
-  fc.assert(
+  const lags = fc.iterator(fc.integer({ min: 0, max: 3 }), { minLength: Infinity });
+  await fc.assert(
     fc.property(entries, lags, (list, lag) => {
       const shop = openShop(definition);
       const leaderTerm = new LeaderTerm(term(1), shop.market.position);
@@ -91,7 +91,7 @@ function assertInvalidationsAreComplete(definition: typeof goods, command: fc.Ar
         );
         leaderTerm.appended(logIndex(appended.length + 1), commands.length, writeSet);
         appended.push({ commands, position: leaderTerm.position, scope: toInvalidationScope(writeSet) });
-        const behind: number = lag.next().value;
+        const behind: number = lag.next().value ?? 0;
         while (appended.length - applied > behind) applyNext();
       }
       while (applied < appended.length) applyNext();
@@ -100,11 +100,11 @@ function assertInvalidationsAreComplete(definition: typeof goods, command: fc.Ar
   );
 }
 
-test("the cache invalidation for a new log entry covers every item that changes when the entry is applied", () => {
-  assertInvalidationsAreComplete(goods, someCommand);
+test("the cache invalidation for a new log entry covers every item that changes when the entry is applied", async () => {
+  await assertInvalidationsAreComplete(goods, someCommand);
 });
 
-test("an item is invalidated in the caches when it is automatically restocked after a purchase", () => {
+test("an item is invalidated in the caches when it is automatically restocked after a purchase", async () => {
   const items = goods.items.map((item) => ({ ...item, quantity: 20 }));
   const purchase = fc
     .tuple(fc.integer({ min: 1, max: 1_000 }), fc.constantFrom(...items))
@@ -114,7 +114,10 @@ test("an item is invalidated in the caches when it is automatically restocked af
     { arbitrary: purchase, weight: 2 },
     { arbitrary: fc.constant(tick), weight: 2 },
   );
-  assertInvalidationsAreComplete({ ...goods, items, restock: { everyTicks: 1, when: 19, to: 20 } }, command);
+  await assertInvalidationsAreComplete(
+    { ...goods, items, restock: { everyTicks: 1, when: 19, to: 20 } },
+    command,
+  );
 });
 
 test("an item is invalidated in the cache only once per log entry, even if several orders refer to it in different ways", () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { syncBuiltinESMExports } from "node:module";
 import { type TestContext, test } from "node:test";
 import timers, { setImmediate as turn } from "node:timers/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { BackgroundQueue } from "./background-queue.ts";
 
@@ -11,7 +11,7 @@ test("each command is proposed once, in order, after the previous one has ended,
   const wait = fc.record({ turns: fc.nat(3), fails: fc.boolean() });
   const commands = fc.array(fc.record({ gap: fc.nat(3), store: wait, apply: wait }), { maxLength: 8 });
   await fc.assert(
-    fc.asyncProperty(commands, async (plans) => {
+    fc.property(commands, async (plans) => {
       const events: string[] = [];
       let [admitted, applied] = [0, 0];
       const settle = async (step: { turns: number; fails: boolean } | undefined, event: string) => {

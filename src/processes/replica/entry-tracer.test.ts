@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { someCommand } from "../../../lab/features/commands.test-support.ts";
 import { openShop } from "../../app/fixture.test-support.ts";
 import { logIndex, term } from "../../lib/units.ts";
@@ -12,8 +12,8 @@ function collectStrings(value: unknown): readonly string[] {
   return typeof value === "object" && value !== null ? Object.values(value).flatMap(collectStrings) : [];
 }
 
-test("a command's trace contains no text supplied by the client, apart from item names", () => {
-  fc.assert(
+test("a command's trace contains no text supplied by the client, apart from item names", async () => {
+  await fc.assert(
     fc.property(fc.array(someCommand, { minLength: 30, maxLength: 40 }), (all) => {
       const shop = openShop();
       const { market } = shop;

@@ -165,7 +165,7 @@ class Group {
 
   /** All replicas poll at the same moment, so none sees what another decides in that poll. */
   async run(seconds: number): Promise<void> {
-    for (const end = this.seconds + seconds; this.seconds < end; ) {
+    for (const end = this.seconds + seconds; this.seconds < end;) {
       this.seconds += 5;
       this.position += 5 * this.commandsPerSecond;
       for (const replica of this.replicas) replica.poll();

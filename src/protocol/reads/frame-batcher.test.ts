@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import { position } from "../../lib/units.ts";
@@ -9,8 +9,8 @@ import { createRequester, splitIntoFrames } from "./frame-batcher.ts";
 
 const frameBytesMax = 1024 * 1024;
 
-test("`splitIntoFrames` packs all messages into frames in order, and gives an oversized message a frame of its own", () => {
-  fc.assert(
+test("`splitIntoFrames` packs all messages into frames in order, and gives an oversized message a frame of its own", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(frameBytesMax * 2), { maxLength: 40 }), (sizes) => {
       const runs = [...splitIntoFrames(sizes, (size) => size)];
       assert.deepEqual(runs.flat(), sizes);

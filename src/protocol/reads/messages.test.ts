@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
 import { anyCharacter } from "../../lib/characters.test-support.ts";
 import { failures } from "../../lib/failure.ts";
@@ -248,9 +248,9 @@ test("`readMessage` decodes a message by its frame kind, and refuses an unknown 
   assert.throws(() => readMessage(copyRequests, 50, new ByteReader(Uint8Array.of(9, 0))), DecodeError);
 });
 
-test("decoding random bytes as any message throws no error other than DecodeError", () => {
+test("decoding random bytes as any message throws no error other than DecodeError", async () => {
   const frames = samples.map(({ frame }) => frame);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (noise) => {
       for (const frame of frames) decodesWithoutError(frame, noise);
     }),
@@ -303,7 +303,7 @@ const arbitraryFreshness = fc.oneof(
   fc.record({ kind: kind("at-least"), position: arbitraryCount }),
 );
 
-test("random batches of requests and replies are unchanged after encoding and decoding", () => {
+test("random batches of requests and replies are unchanged after encoding and decoding", async () => {
   const messages: readonly (readonly [Frame<unknown>, fc.Arbitrary<unknown>])[] = [
     [serviceFrames.submissions, fc.record({ ...correlationId, command: arbitraryBytes })],
     [
@@ -324,7 +324,7 @@ test("random batches of requests and replies are unchanged after encoding and de
     ],
   ];
   for (const [frame, message] of messages) {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(message), (batch) => {
         // fast-check creates objects without a prototype, which strict equality does not accept.
         assert.deepEqual(frame.read(new ByteReader(encodeBody(frame, batch))), structuredClone(batch));

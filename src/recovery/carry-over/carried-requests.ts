@@ -65,7 +65,7 @@ export async function findOrderRequests(
   const byKeyPrefix = Map.groupBy(requests, ([, { key }]) => key[0]);
   const snapshot = await store.openSnapshot();
   try {
-    for (let readThrough: number = forkPosition; readThrough < lastOrderPosition; ) {
+    for (let readThrough: number = forkPosition; readThrough < lastOrderPosition;) {
       const range = await snapshot.rows("answers", readThrough, bytesPerRead);
       readThrough = readRange(
         "answers",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { generators, someCommand } from "../../../lab/features/commands.test-support.ts";
 import { carriedKinds, isCarried } from "../../app/carried-changes.ts";
 import { at, goods, idempotencyKeyId, named, order } from "../../app/fixture.test-support.ts";
@@ -104,7 +104,7 @@ const ownerlessErasure: Command = {
 
 test("restoring to an earlier time keeps the shipments, refunds and returns that were later recorded for the restored orders", async () => {
   const seen = new Set<string>();
-  const property = fc.asyncProperty(commandsArbitrary(10), commandsArbitrary(40), async (before, drawn) => {
+  const property = fc.property(commandsArbitrary(10), commandsArbitrary(40), async (before, drawn) => {
     // Every erasure insists, so none is refused. `refused-erasures.ts` keeps a restore from repeating a refused one.
     const after = drawn.map((command) => ({ ...command, ifFinished: undefined }) as unknown as Command);
     const [moment, newest] = [await marketAfter(before), await marketAfter([...before, ...after])];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync, truncateSync } from "node:fs";
 import { type TestContext, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "../../../scripts/test-seed.ts";
 import { renderChangePage } from "../../api/http/pages/render-change-page.ts";
 import { findItem, idempotencyKeyId, named, order, tick } from "../../app/fixture.test-support.ts";
@@ -594,7 +594,7 @@ longTest("restores carry marks and corrections once, so that the provider pays n
     correct(0, 4, { refundMinor: 100 }),
     command("cancel", { order: 0, paidElsewhere: true }),
   ];
-  await fc.assert(fc.asyncProperty(fc.constantFrom(latestRules, 11, 10), fc.array(request), check), {
+  await fc.assert(fc.property(fc.constantFrom(latestRules, 11, 10), fc.array(request), check), {
     seed: testSeed,
     numRuns: byDepth(1, 3, 15),
     examples: [[10, correctionOfFreedMoney]],

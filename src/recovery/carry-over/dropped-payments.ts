@@ -19,7 +19,7 @@ import { applyRestoreCommand } from "./restore-commands.ts";
 const ordersPerPage = 1_000;
 
 async function* ordersNewestFirst({ store, market }: ReplayedMarket): AsyncGenerator<OrderState> {
-  for (let before: OrderNumber | undefined = market.nextOrder; before !== undefined; ) {
+  for (let before: OrderNumber | undefined = market.nextOrder; before !== undefined;) {
     const page: OrdersPage = await store.orders({ before, limit: ordersPerPage });
     const reader = new ByteReader(page.rows);
     yield* page.numbers.map(() => orderStateRow.read(reader));

@@ -126,8 +126,7 @@ export type ForgetCustomer = Extract<Command, { readonly kind: "forget-customer"
 
 /** A customer who was erased at `atMs`, or the command that erases a purchase which names no customer. */
 export type Erasure =
-  | { readonly kind: "by-name"; readonly customer: string; readonly atMs: number }
-  | ForgetCustomer;
+  { readonly kind: "by-name"; readonly customer: string; readonly atMs: number } | ForgetCustomer;
 
 /** How far a history has assigned order numbers and item ids. */
 export interface UsedNumbers {

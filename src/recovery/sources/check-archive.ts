@@ -16,7 +16,7 @@ export async function findArchiveDamage(archive: ArchivedMarket): Promise<Readon
     const damage = await findCopyDamage(objects, copy).catch(ignoreObjectPrunedError);
     if (damage !== undefined) found.set(copy.folder, `${copy.folder}: ${damage}`);
   }
-  for (let next = 0; ; ) {
+  for (let next = 0; ;) {
     try {
       for await (const read of readSegments(objects, inventory.segments.slice(next))) {
         if ("damage" in read) found.set(read.segment.key, read.damage);

@@ -73,5 +73,4 @@ export type EmbeddedEvent =
 
 /** A membership change. A new member begins as a learner; the leader promotes it once it has caught up. */
 export type MemberChange =
-  | ({ readonly kind: "add" } & ReplicaAddress)
-  | { readonly kind: "remove"; readonly id: ReplicaId };
+  ({ readonly kind: "add" } & ReplicaAddress) | { readonly kind: "remove"; readonly id: ReplicaId };

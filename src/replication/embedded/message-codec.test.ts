@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
 import { frontendId, logIndex, replicaId, term } from "../../lib/units.ts";
 import { applyChange, bootstrapMembership, encodeMembership } from "../raft/membership.ts";
@@ -139,8 +139,8 @@ function decodeIfValid(kind: number, bytes: Uint8Array): Message | undefined {
 }
 
 for (const [kind, arbitrary] of Object.entries(arbitraryMessagesByKind)) {
-  test(`a Raft ${kind} message is unchanged after encoding and decoding`, () => {
-    fc.assert(
+  test(`a Raft ${kind} message is unchanged after encoding and decoding`, async () => {
+    await fc.assert(
       fc.property(arbitrary as fc.Arbitrary<Message>, (message) => {
         assert.deepEqual(decode(frameForMessage(message).kind, encode(message)), { ...message });
       }),
@@ -164,9 +164,9 @@ test("a roster that includes the unknown front-end is sent in the frames that re
   }
 });
 
-test("a truncated Raft message fails to decode, unless it is an append message cut between two entries", () => {
+test("a truncated Raft message fails to decode, unless it is an append message cut between two entries", async () => {
   let refused = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(anyMessage, (message) => {
       const bytes = encode(message);
       for (let length = 0; length < bytes.length; length++) {
@@ -186,8 +186,8 @@ test("a truncated Raft message fails to decode, unless it is an append message c
   assert.ok(refused > 0);
 });
 
-test("a Raft message with trailing bytes fails to decode, unless they form further entries of an append message", () => {
-  fc.assert(
+test("a Raft message with trailing bytes fails to decode, unless they form further entries of an append message", async () => {
+  await fc.assert(
     fc.property(anyMessage, fc.uint8Array({ minLength: 1, maxLength: 9 }), (message, more) => {
       const longer = decodeIfValid(
         frameForMessage(message).kind,
@@ -198,7 +198,7 @@ test("a Raft message with trailing bytes fails to decode, unless they form furth
   );
 });
 
-test("decoding random bytes either yields a Raft message or throws DecodeError, and never another error", () => {
+test("decoding random bytes either yields a Raft message or throws DecodeError, and never another error", async () => {
   const kinds = fc.oneof(fc.integer({ min: 32, max: 45 }), fc.nat(255));
   const bytes = fc.oneof(
     fc.uint8Array({ maxLength: 60 }),
@@ -206,7 +206,7 @@ test("decoding random bytes either yields a Raft message or throws DecodeError, 
   );
   let valid = 0;
   let refused = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(kinds, bytes, (kind, body) => {
       if (decodeIfValid(kind, body) === undefined) refused++;
       else valid++;

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { logIndex } from "../../lib/units.ts";
 import { CommittedEntryReader, type ReaderOwner } from "./reader.ts";
 
 test("a replica that is catching up may not lead with 1,000 entries left to apply, however they are batched", async () => {
   const batchSizes = fc.array(fc.integer({ min: 1, max: 2_000 }), { minLength: 1, maxLength: 5 });
-  const property = fc.asyncProperty(batchSizes, async (sizes) => {
+  const property = fc.property(batchSizes, async (sizes) => {
     const unread = [...sizes];
     const slice = (first: number) =>
       Array.from({ length: unread.shift() ?? 0 }, (_, i) => ({ index: first + i }));

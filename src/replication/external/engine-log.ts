@@ -150,7 +150,7 @@ export class EngineLog implements OperatedLog {
     const { cluster, applied, onEvent } = options;
     const engine = observeEngine(options.engine, (reason) => onEvent({ kind: "engine-refuses", reason }));
     const began = performance.now();
-    for (let isReported = false; ; ) {
+    for (let isReported = false; ;) {
       try {
         const newest = await verifyLogHistory(engine, cluster, applied);
         if (isReported) onEvent({ kind: "engine-found" });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { logIndex, term } from "../../lib/units.ts";
 import { logLimits } from "./log-limits.ts";
 import { LogView, zeroBase } from "./log-view.ts";
@@ -37,11 +37,11 @@ const arbitraryLogChange = fc.oneof(
   fc.record({ cutAt: arbitraryFraction, ...afterChangeFields }),
 );
 
-test("after any sequence of appends, truncations and compactions, LogView agrees with a plain array of entries", () => {
+test("after any sequence of appends, truncations and compactions, LogView agrees with a plain array of entries", async () => {
   let keptSome = false;
   let droppedSome = false;
   let compactedSome = false;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(arbitraryLogChange, { minLength: 1, maxLength: 40 }),
       fc.nat(2_000),

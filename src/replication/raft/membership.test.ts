@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../lib/bytes.ts";
 import { type LogIndex, logIndex, replicaId } from "../../lib/units.ts";
 import {
@@ -26,8 +26,8 @@ function memberIds(members: Membership): readonly number[] {
   return members.map(({ id }) => id);
 }
 
-test("every membership change keeps the members sorted and unique, changes at most one voter, and leaves at least one voter", () => {
-  fc.assert(
+test("every membership change keeps the members sorted and unique, changes at most one voter, and leaves at least one voter", async () => {
+  await fc.assert(
     fc.property(arbitraryChanges, (all) => {
       let members = bootstrapMembership([replicaId(2), replicaId(1)]);
       for (const change of all) {

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { replicaId } from "../../lib/units.ts";
 import { bootstrapMembership, type Membership } from "./membership.ts";
 import type { Ballot } from "./message.ts";
 import { type ElectionResult, highestReachedByMajority, tallyElection } from "./quorum.ts";
 
-test("`highestReachedByMajority` returns the largest value that a majority of the voters has reached", () => {
-  fc.assert(
+test("`highestReachedByMajority` returns the largest value that a majority of the voters has reached", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 7 }), (reached) => {
       const value = highestReachedByMajority(reached);
       const atLeast = (low: number) => reached.filter((each) => each >= low).length;

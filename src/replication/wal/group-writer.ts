@@ -155,7 +155,7 @@ export class GroupWriter {
   /** Write groups until none is waiting. */
   async #writeQueuedGroups(): Promise<void> {
     try {
-      for (let writing = this.#writeNext(); writing !== undefined; ) {
+      for (let writing = this.#writeNext(); writing !== undefined;) {
         const group = await writing;
         if (group === undefined) return;
         // Begin to write the next group before reporting this one, so that the disk is not idle.

@@ -1,6 +1,6 @@
 /** A reference model for the tests of the write-ahead log: a plain list of entries that the real log must match. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { logIndex, replicaId, term } from "../../lib/units.ts";
 import type { HardState } from "../raft/effect.ts";
 import { type LogBase, zeroBase } from "../raft/log-view.ts";

@@ -53,7 +53,7 @@ class NodeFile implements WalFile {
 
   /** Writes all of `bytes`, looping after short writes. If an error caused a short write, the next call reports it. */
   async #writeFully(handle: number, bytes: Uint8Array, position: number): Promise<void> {
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const left = bytes.length - done;
       const { bytesWritten } = await write(handle, bytes, done, left, position + done);
       if (bytesWritten === 0)

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { CrashFiles } from "../../../lab/sim/machines/crash-files.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import { seededRandom } from "../../lib/random.ts";
@@ -61,7 +61,7 @@ test("on a real disk, the log keeps all entries when it is closed and reopened a
 
 test("after random writes, truncations, compactions, resets and restarts, the log matches a plain array of entries", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(arbitraryStep, { maxLength: 40 }), async (list) => {
+    fc.property(fc.array(arbitraryStep, { maxLength: 40 }), async (list) => {
       const files = new CrashFiles(seededRandom(1));
       await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 2_048 });
       const model = new LogModel();

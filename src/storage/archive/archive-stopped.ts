@@ -31,7 +31,7 @@ export async function archiveLogTail(
     [{ readLog }],
   );
   const isForked = timelines.length > 0 || shared.firstLacked !== undefined;
-  for (let previous = shared.lastShared; ; ) {
+  for (let previous = shared.lastShared; ;) {
     const entries: LogEntry[] = [];
     let room = targetSegmentBytes;
     await readLog((previous?.last ?? 0) + 1, (entry) => {

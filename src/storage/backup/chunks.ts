@@ -91,7 +91,7 @@ export class ChunkEncoder {
 /** Reads `length` bytes at `offset`, or fewer if the file ends before that. `size` is the file's size. */
 async function readAt(file: BackupFile, size: number, offset: number, length: number): Promise<Buffer> {
   const bytes = Buffer.allocUnsafe(Math.min(length, size - offset));
-  for (let have = 0; have < bytes.length; ) {
+  for (let have = 0; have < bytes.length;) {
     const { bytesRead } = await file.read(bytes, have, bytes.length - have, offset + have);
     if (bytesRead === 0) throw new BackupDamaged("The backup file became shorter while it was being read.");
     have += bytesRead;
@@ -121,7 +121,7 @@ export async function* readChunks(file: BackupFile): AsyncGenerator<Chunk, void>
   const { size } = await file.stat();
   const line = checkFirstLine(await readAt(file, size, 0, firstLineBytesMax));
   let last = sha256(line);
-  for (let from = line.length; ; ) {
+  for (let from = line.length; ;) {
     const incomplete = new BackupDamaged(
       `The backup is truncated or damaged: there is no complete chunk at byte ${from} of ${size}.`,
     );

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import Database from "better-sqlite3";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { goods, idempotencyKeyId, named, requestIdInSession, Shop } from "../../app/fixture.test-support.ts";
 import { type Command, estimateCommandWork } from "../../app/schema.ts";
 import { logIndex, term } from "../../lib/units.ts";
@@ -95,7 +95,7 @@ test("the search index catches up with the changes of a large hold in steps of b
   database.close();
 });
 
-test("any series of changes to a hold of any shape keeps a transaction below 13 MiB", () => {
+test("any series of changes to a hold of any shape keeps a transaction below 13 MiB", async () => {
   const upTo = (max: number) => fc.integer({ min: 1, max });
   const series = fc.array(fc.oneof(upTo(500), fc.constantFrom(...Object.values(changes))), {
     minLength: 1,
@@ -131,7 +131,7 @@ test("any series of changes to a hold of any shape keeps a transaction below 13 
       assert.ok(rowBytes.length + answers.length < 13 * 2 ** 20);
     },
   );
-  fc.assert(property, {
+  await fc.assert(property, {
     numRuns: 15,
     endOnFailure: true,
     examples: [[9, 5, 120, [changes["extended without effect"]], false]],

@@ -145,7 +145,7 @@ async function loadMarketWithItems(
 ): Promise<Market> {
   const items: ItemRow[] = [];
   try {
-    for (let before = -1; items.length > before; ) {
+    for (let before = -1; items.length > before;) {
       before = items.length;
       const range = await reader.call("itemsAfter", items.at(-1)?.id ?? Number.NEGATIVE_INFINITY);
       for (const row of decodeRange(range, itemsTable.row.read)) items.push(row);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import Database from "better-sqlite3";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { someCommand } from "../../../lab/features/commands.test-support.ts";
 import { goods, Shop } from "../../app/fixture.test-support.ts";
 import { latestRules, schema } from "../../app/schema.ts";
@@ -35,9 +35,9 @@ function sampleDatabase(t: TestContext) {
   return { database, write };
 }
 
-test("after any commands and restarts, the seal is the hash of the rows in memory, and the database loads", () => {
+test("after any commands and restarts, the seal is the hash of the rows in memory, and the database loads", async () => {
   const steps = fc.array(fc.tuple(fc.array(someCommand, { minLength: 1 }), fc.boolean()), { minLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (entries) => {
       const [shop, database] = [new Shop(), createMemoryDatabase()];
       const write = entriesWriter(database);

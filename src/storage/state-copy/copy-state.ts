@@ -192,7 +192,7 @@ class StateCopy {
 async function fetchState(link: CopyClient, first: Answer<"state">): Promise<CopiedState> {
   const parts = [first.bytes];
   let bytes = first.bytes.length;
-  for (let { more } = first; more; ) {
+  for (let { more } = first; more;) {
     const part = await link.ask({ kind: "more" }, "state");
     parts.push(part.bytes);
     bytes += part.bytes.length;

@@ -44,7 +44,7 @@ export async function findAllChanges(
   filter: Omit<ChangesFilter, "after">,
 ): Promise<ChangeRow[]> {
   const found: ChangeRow[] = [];
-  for (let after = position(0); after < filter.through; ) {
+  for (let after = position(0); after < filter.through;) {
     const { rows, next } = await store.changes({ ...filter, after });
     const reader = new ByteReader(rows);
     for (let left = reader.varint(); left > 0; left--) found.push(schema.changeRow.read(reader));

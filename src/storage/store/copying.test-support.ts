@@ -39,7 +39,7 @@ async function readAllRows<Table extends AppendOnlyTable>(
   table: Table,
 ): Promise<AppendOnlyRows[Table][]> {
   const rows: AppendOnlyRows[Table][] = [];
-  for (let cursor = 0; ; ) {
+  for (let cursor = 0; ;) {
     const range = await snapshot.rows(table, cursor, rangeBytes);
     if (range[0] === 0) return rows;
     cursor = readRange(table, range, cursor, (row) => rows.push(row));

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { generators } from "../../../lab/features/commands.test-support.ts";
 import { goods, openShop, requestIdInSession, Shop } from "../../app/fixture.test-support.ts";
 import { type Command, decodeReply, encodeReply, restoreMarket, schema } from "../../app/schema.ts";
@@ -91,13 +91,13 @@ function cloneThroughEncoding(shop: Shop): Shop {
   return new Shop(restoreMarket(readState(schema, new ByteReader(writer.finish()))), shop);
 }
 
-test("over random commands, stock adds up at every location, and the change feed reports every stock movement", () => {
+test("over random commands, stock adds up at every location, and the change feed reports every stock movement", async () => {
   const done = new Set<string>();
   const commands = fc.array(fc.oneof(...weightedGenerators), {
     minLength: 120,
     maxLength: 120,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(commands, (drawn) => {
       const shop = openShop(definition);
       let copy = cloneThroughEncoding(shop);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "../../../scripts/test-seed.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import { explainOrderDelay, faultsBetween, leaseHolders } from "./trace.ts";
@@ -74,7 +74,7 @@ test("the console counts a front-end as a lease holder from the grant until the 
   assert.deepEqual(held, [["frontend-1", "frontend-2"], ["frontend-2"], ["frontend-1", "frontend-2"], []]);
 });
 
-test("a trace names exactly the faults that held while the order waited, however early they began", () => {
+test("a trace names exactly the faults that held while the order waited, however early they began", async () => {
   type Event = TimelineEvent["event"];
   const faults: readonly (readonly [process: string, begin: Event, end: Event, clause: string])[] = [
     ["order-1", { kind: "process-paused" }, { kind: "process-resumed" }, "order-1 was paused"],
@@ -120,5 +120,5 @@ test("a trace names exactly the faults that held while the order waited, however
       held,
     );
   });
-  fc.assert(property, { seed: testSeed });
+  await fc.assert(property, { seed: testSeed });
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { splitAddress } from "./address.ts";
 
 const examples: readonly (readonly [string, Record<string, string>, string, readonly string[]])[] = [
@@ -69,9 +69,9 @@ for (const [source, metadata, expected, otherKeys] of examples)
     assert.deepEqual([address, rest.map(([key]) => key)], [expected, otherKeys]);
   });
 
-test("every value of the metadata is shown exactly once, in the address or beside it", () => {
+test("every value of the metadata is shown exactly once, in the address or beside it", async () => {
   const keys = [...new Set(examples.flatMap(([, metadata]) => Object.keys(metadata)))];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.shuffledSubarray(keys), (chosen) => {
       const values = chosen.map((_, i) => `v${i}`);
       const { address, rest } = splitAddress(Object.fromEntries(chosen.map((key, i) => [key, `v${i}`])));

@@ -47,7 +47,7 @@ function ReleaseHoldsDialog(props: {
   const { request } = useOffice();
   const run = async (values: FormValues): Promise<string> => {
     let all = 0;
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const body = { ...props.filter, ...noteFromForm(values), ...restockFromForm(values) };
       const { data } = await request<{ released: number; remaining: number }>("POST", "holds/release", body);
       all += data.released;

@@ -46,7 +46,7 @@ export async function readLatestItemChanges(
   prices: "include" | "only",
 ): Promise<{ readonly changes: readonly FeedChange[]; readonly isAll: boolean }> {
   const changes: FeedChange[] = [];
-  for (let before = Number.MAX_SAFE_INTEGER; before > 0 && changes.length <= shownChangesMax; ) {
+  for (let before = Number.MAX_SAFE_INTEGER; before > 0 && changes.length <= shownChangesMax;) {
     const limit = shownChangesMax + 1 - changes.length;
     const { data, next } = await request<readonly FeedChange[]>(
       "GET",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "../../../scripts/test-seed.ts";
 import { createMarketApi } from "./market-requests.ts";
 import { SavedEarlierError } from "./office.ts";
@@ -49,41 +49,45 @@ test("an order that is edited or entered anew after lost replies is placed once,
     fc.tuple(fc.constantFrom("ada", "ben", "sold out", "malformed"), fates, fc.boolean()),
   );
   const fetched = t.mock.method(globalThis, "fetch");
-  const property = fc.asyncProperty(tries, fc.infiniteStream(fates), async (drawn, laterFates) => {
-    const [bodiesByKey, saved] = [new Map<string, string>(), [] as string[]];
-    const refuse = (code: number, reason: string) =>
-      Response.json({ error: { code, reason, message: reason } }, { status: code });
-    const answer = (key: string, name: string): Response => {
-      if (name === "malformed") return refuse(400, "malformed");
-      if ((bodiesByKey.get(key) ?? name) !== name) return refuse(422, "idempotency-key-reused");
-      if (!bodiesByKey.has(key) && name !== "sold out") saved.push(name);
-      bodiesByKey.set(key, name);
-      return name === "sold out" ? refuse(409, "insufficient-stock") : Response.json({ data: name });
-    };
-    let nextFate: () => string;
-    fetched.mock.mockImplementation(async (_, init) => {
-      const [fate, key] = [nextFate(), new Headers(init?.headers).get("idempotency-key")];
-      const reply = fate !== "request lost" && answer(`${key}`, JSON.parse(`${init?.body}`).name);
-      if (!reply || fate === "reply lost") throw new TypeError("Failed to fetch");
-      return reply;
-    });
-    const { request, beginAttempt } = createMarketApi("/", "secret");
-    let close = beginAttempt();
-    for (const [name, fate, isNewDialog] of [...drawn, ["eve", undefined, true] as const]) {
-      if (isNewDialog) {
-        close();
-        close = beginAttempt();
+  const property = fc.property(
+    tries,
+    fc.iterator(fates, { minLength: Infinity }),
+    async (drawn, laterFates) => {
+      const [bodiesByKey, saved] = [new Map<string, string>(), [] as string[]];
+      const refuse = (code: number, reason: string) =>
+        Response.json({ error: { code, reason, message: reason } }, { status: code });
+      const answer = (key: string, name: string): Response => {
+        if (name === "malformed") return refuse(400, "malformed");
+        if ((bodiesByKey.get(key) ?? name) !== name) return refuse(422, "idempotency-key-reused");
+        if (!bodiesByKey.has(key) && name !== "sold out") saved.push(name);
+        bodiesByKey.set(key, name);
+        return name === "sold out" ? refuse(409, "insufficient-stock") : Response.json({ data: name });
+      };
+      let nextFate: () => string;
+      fetched.mock.mockImplementation(async (_, init) => {
+        const [fate, key] = [nextFate(), new Headers(init?.headers).get("idempotency-key")];
+        const reply = fate !== "request lost" && answer(`${key}`, JSON.parse(`${init?.body}`).name);
+        if (!reply || fate === "reply lost") throw new TypeError("Failed to fetch");
+        return reply;
+      });
+      const { request, beginAttempt } = createMarketApi("/", "secret");
+      let close = beginAttempt();
+      for (const [name, fate, isNewDialog] of [...drawn, ["eve", undefined, true] as const]) {
+        if (isNewDialog) {
+          close();
+          close = beginAttempt();
+        }
+        const first = [fate];
+        nextFate = () => (fate === undefined ? "answered" : (first.pop() ?? String(laterFates.next().value)));
+        const told = await request("POST", "orders", { name }).then(
+          ({ data }) => data,
+          (error: unknown) => (error instanceof SavedEarlierError ? error.data : undefined),
+        );
+        if (told !== undefined) return assert.deepEqual(saved, [told]);
       }
-      const first = [fate];
-      nextFate = () => (fate === undefined ? "answered" : (first.pop() ?? laterFates.next().value));
-      const told = await request("POST", "orders", { name }).then(
-        ({ data }) => data,
-        (error: unknown) => (error instanceof SavedEarlierError ? error.data : undefined),
-      );
-      if (told !== undefined) return assert.deepEqual(saved, [told]);
-    }
-    assert.fail("a valid write that gets every answer is saved");
-  });
+      assert.fail("a valid write that gets every answer is saved");
+    },
+  );
   await fc.assert(property, { seed: testSeed, numRuns: 300 });
 });
 

@@ -78,8 +78,7 @@ export function WhenLoaded<Data>(props: {
  * phones.
  */
 export type Column<Row> =
-  | readonly [title: string, cell: (row: Row) => ComponentChildren, kind?: string]
-  | false;
+  readonly [title: string, cell: (row: Row) => ComponentChildren, kind?: string] | false;
 
 /**
  * Renders rows as a table whose first column is the row header. Pass `keyOf` if rows contain dialogs, so that an open

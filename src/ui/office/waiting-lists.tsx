@@ -34,7 +34,7 @@ function RemoveAllEntriesDialog({
   const { request } = useOffice();
   const run = async (): Promise<string> => {
     let all = 0;
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const { data } = await request<Api["RemovedEntries"]>("POST", "waiting-list/remove", {
         name,
         customer,

@@ -21,7 +21,7 @@ function useHasRow(
     last.current = { ...last.current, at: Date.now(), place, changes };
     if (!may(...scopes)) return false;
     // A page can be empty although rows follow, for example while a replica reviews old refunds after its start.
-    for (let path = pathOf(undefined); ; ) {
+    for (let path = pathOf(undefined); ;) {
       const { data, next } = await request<readonly unknown[]>("GET", path);
       last.current.pauseMs = Math.min(pause.factor * (Date.now() - last.current.at), pause.msMax);
       if (data.length > 0 || next === undefined) return data.length > 0;

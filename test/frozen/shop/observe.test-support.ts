@@ -67,7 +67,7 @@ const retriesMax = 5;
 
 async function readAllPages(url: string): Promise<unknown> {
   const rows: unknown[] = [];
-  for (let cursor = "", retries = 0; ; ) {
+  for (let cursor = "", retries = 0; ;) {
     const response = await fetch(url + cursor, { headers: { authorization: "Bearer local-token" } });
     const text = await response.text();
     if (response.status === 503 && retries++ < retriesMax) continue;

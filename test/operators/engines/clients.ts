@@ -62,7 +62,7 @@ export class Clients {
 
   /** Reads to the feed's end. After a 410, it continues where the error says. */
   async readFeed(): Promise<void> {
-    for (let isAtEnd = false; !isAtEnd; ) {
+    for (let isAtEnd = false; !isAtEnd;) {
       const { status, body } = await this.#hosts.ask(`/changes?after=${this.#cursor}`);
       assert.ok(status === 200 || status === 410, body);
       const { data = [], error, next = error.next } = JSON.parse(body);

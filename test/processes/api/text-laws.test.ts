@@ -40,7 +40,7 @@ async function ok(...request: Parameters<typeof send>): Promise<Json> {
 }
 
 async function erase(customer: string): Promise<void> {
-  for (let after = "0"; after !== undefined; )
+  for (let after = "0"; after !== undefined;)
     after = (await ok("POST /customers/forget", { customer, after, force: true })).next;
 }
 

@@ -20,7 +20,7 @@ interface ChangeFeedPage {
 /** Returns the ids of all changes in the change feed after log position `position`. */
 async function changeIdsAfter(url: string, position: string): Promise<readonly string[]> {
   const ids: string[] = [];
-  for (let after = position; ; ) {
+  for (let after = position; ;) {
     const { data, next } = JSON.parse(
       (await call(`${url}/changes?after=${after}&limit=1000`)).body,
     ) as ChangeFeedPage;

@@ -317,30 +317,6 @@ test("`bazaar playground --out` writes the page from the installed package, and 
   assert.match(await terminal.run(`${command} package.json 2>&1 || test $? -eq 2`), /is not replaced/);
 });
 
-test("on a Node version that is too old, `bazaar` switches to the project's own Node, or explains how to install one", async (t) => {
-  const older = `Object.defineProperty(process, "versions", { value: { ...process.versions, node: "22.1.0" } });
-    process.execPath = "/usr/bin/node";`;
-  writeFileSync(join(terminal.directory, "older.mjs"), older);
-  const bazaar = `node --import ./older.mjs ${installedBazaar}`;
-  const told = await terminal.run(
-    `XDG_CACHE_HOME="$PWD/cache" BAZAAR_DOWNLOAD_NODE=false ${bazaar} up 2>&1 || test $? -eq 2`,
-  );
-  assert.match(told, /^bazaar needs Node 24\.\d+ or newer; this is 22\.1\.0 .*\nInstall Node 24/);
-
-  const own = join(terminal.directory, "node_modules/node");
-  symlinkSync(join(root, "node_modules/node"), own);
-  t.after(() => rmSync(own));
-  assert.match(
-    await terminal.run(`${bazaar} verify 'no such file' 2>&1 || test $? -eq 2`),
-    /no file no such file/,
-  );
-  const up = await terminal.startMarket(`exec ${bazaar} up --port 0 --standalone`);
-  // Send SIGTERM only to the launcher process, as a service manager would. The market must still stop cleanly.
-  up.child.kill("SIGTERM");
-  assert.deepEqual(await once(up.child, "close"), [0, null]);
-  assert.deepEqual(terminal.pidsSeen.filter(isAlive), []);
-});
-
 if (isFullDepth) {
   test("scripts/build.ts works with an empty PATH", async () => {
     await terminal.run(

@@ -7,7 +7,7 @@ import { after, before, describe, type TestContext, test } from "node:test";
 import { defaultTextMapSetter, ROOT_CONTEXT, trace } from "@opentelemetry/api";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-http";
-import { BasicTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { SimpleSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
 import { createBuyerToken } from "../../../lab/harness/buyer-token.ts";
 import { Market } from "../../../lab/harness/market.ts";
 import {
@@ -34,7 +34,7 @@ const durationMs = (span: ReceivedSpan): number =>
 
 describe("a market that exports traces", () => {
   let receiver: OtlpReceiver;
-  let shop: BasicTracerProvider;
+  let shop: TracerProvider;
   let market: Market;
   let url: string;
   let key: string;
@@ -66,7 +66,7 @@ describe("a market that exports traces", () => {
   before(async () => {
     receiver = await startOtlpReceiver();
     const exporter = new OTLPTraceExporter({ url: `${receiver.url}/v1/traces` });
-    shop = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+    shop = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
     market = await Market.start({
       isReadyWhen: /"event":"ready"/,
       words: "--access shop --print json --access-log --access-log-customers --allow-private-webhooks".split(

@@ -247,7 +247,7 @@ for (const [name, index] of [
     const victim = await firstFollower(market);
     // The replica would mistake damage in its last write for a torn write. Place orders until the last segment has five
     // separate writes, so that the damage hits an earlier one.
-    for (let writes = 0, last = ""; writes < 5; ) {
+    for (let writes = 0, last = ""; writes < 5;) {
       await ledger.placeOrders(1);
       await market.untilHealthy();
       const { path } = present(readUsedSegments(market.replicaDirectory(victim)).at(-1), "a segment");

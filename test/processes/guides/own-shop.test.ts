@@ -170,7 +170,7 @@ test("the example programs of docs/build/own-shop.md work as documented, even wh
 
   const expected: string[] = [];
   const seen: string[] = [];
-  for (let after = "0"; ; ) {
+  for (let after = "0"; ;) {
     const { changes, next } = await client.changes({ after, limit: 1_000 });
     if (changes.length === 0) break;
     for (const change of changes) {

@@ -56,7 +56,6 @@ test("the back office reads like the paper that it replaces", { skip: skipWithou
     return (await reply.json()).data;
   };
   const main = page.getByRole("main");
-  // biome-ignore lint/performance/useDomNodeTextContent: the tests are about what is rendered, with its line breaks.
   const visibleText = (): Promise<string> => page.locator("main").innerText();
   const open = async (place: string, heading: string): Promise<void> => {
     await page.goto(`${market.url}/office#${place}`);

@@ -211,7 +211,7 @@ export class UpgradeLoad {
 
   async #lastChangePosition(): Promise<number> {
     let position: number | undefined;
-    for (let after = "0"; ; ) {
+    for (let after = "0"; ;) {
       const { changes, next } = await this.#programs.shop.changes({ after, limit: 1_000 });
       if (changes.length === 0) return present(position, "a change");
       [position, after] = [changes.at(-1)?.position, next];

@@ -1,5 +1,5 @@
 /** Generates random commands that settle the payment of a hold, for property tests. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { CommandOf } from "../../../../src/app/schema.ts";
 import type { payments } from "../../../../src/features/holds/payments.ts";
 import { itemId, orderNumber, position, ticks } from "../../../../src/lib/units.ts";

@@ -1,6 +1,6 @@
 /** Generates random `set-item-defaults` commands for property tests. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { itemDefaults } from "../../../../src/features/items/item-defaults.ts";
 import { type CommandGenerator, requestId } from "../../generator.test-support.ts";
 

@@ -1,5 +1,5 @@
 /** Random additions of locations, and transfers between them. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { locations } from "../../../../src/features/items/locations.ts";
 import { type CommandGenerator, requestId } from "../../generator.test-support.ts";
 import { itemReference, locationNames } from "../generator.test-support.ts";

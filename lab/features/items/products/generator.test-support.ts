@@ -1,7 +1,7 @@
 /**
  * Generates random commands that change a product's name and terms of sale (limits and sale dates), for property tests.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { products } from "../../../../src/features/items/products.ts";
 import { type CommandGenerator, requestId } from "../../generator.test-support.ts";
 import { productNames, termsChange } from "../generator.test-support.ts";

@@ -2,7 +2,7 @@
  * Generates random commands that refund an order, reverse a refund, or change an order's metadata, for property tests.
  */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { amendments } from "../../../../src/features/orders/amendments.ts";
 import {
   type CommandGenerator,

@@ -1,5 +1,5 @@
 /** Generates random corrections of refunds, for property tests. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { corrections } from "../../../../src/features/orders/corrections.ts";
 import { type CommandGenerator, earlyOrderNumber, requestId } from "../../generator.test-support.ts";
 

@@ -1,6 +1,6 @@
 /** Generates random commands that exchange an order's units for others, for property tests. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { exchanges } from "../../../../src/features/orders/exchanges.ts";
 import type { Hash128 } from "../../../../src/lib/hash128.ts";
 import { type CommandGenerator, earlyOrderNumber } from "../../generator.test-support.ts";

@@ -1,5 +1,5 @@
 /** Generates random statements about payments, movements, and outcomes of payouts, for property tests. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { movements } from "../../../../src/features/orders/movements.ts";
 import type { payouts } from "../../../../src/features/orders/payouts.ts";
 import { orderNumber } from "../../../../src/lib/units.ts";

@@ -1,6 +1,6 @@
 /** Generates random commands that return units of an order, for property tests. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { CommandOf } from "../../../../src/app/schema.ts";
 import type { returns } from "../../../../src/features/orders/returns.ts";
 import { orderNumber } from "../../../../src/lib/units.ts";

@@ -104,7 +104,7 @@ export class TableReads {
   /** Yields all items, including the retired ones that lists omit. Items with many locations come in shorter slices. */
   async *items(): AsyncGenerator<readonly ItemRow[], void> {
     const count = exportLimits.itemsPerPage;
-    for (let last = 0; ; ) {
+    for (let last = 0; ;) {
       const first = last + 1;
       const page = await this.#fetchItemRows(Array.from({ length: count }, (_, i) => first + i));
       const items = readItemRows(page.rows);
@@ -175,7 +175,7 @@ export class TableReads {
     const isScan = (conditions.search?.q ?? conditions.uses ?? conditions.time?.status) !== undefined;
     const spanMax = isScan ? 128 * rowsPerPage : Number.POSITIVE_INFINITY;
     let span: number = rowsPerPage;
-    for (let from = Math.max(after + 1, await this.#findFirstOrderNumber(period, end)); from < end; ) {
+    for (let from = Math.max(after + 1, await this.#findFirstOrderNumber(period, end)); from < end;) {
       const to = Math.min(end, from + span);
       const orders = await this.ordersBetween(conditions, from, to);
       if (orders.length >= rowsPerPage && span > rowsPerPage) {
@@ -213,7 +213,7 @@ export class TableReads {
       ...(since !== undefined && since > 0 && { since }),
       ...(until !== undefined && { until }),
     };
-    for (let before: number | undefined = below; before !== undefined; ) {
+    for (let before: number | undefined = below; before !== undefined;) {
       const page: RowsResult = await this.#queryList(ordersQuery({ time, before, limit: 1 }));
       const [found] = readOrders(page.rows);
       if (found !== undefined) return found.order;
@@ -301,7 +301,7 @@ export class TableReads {
       ...(since !== undefined && { since: Math.max(0, since) }),
       ...(until !== undefined && { until: Math.max(0, until) }),
     };
-    for (let after = start; after < this.#snapshotPosition; ) {
+    for (let after = start; after < this.#snapshotPosition;) {
       const query = { kind: "changes", after, ...time, limit: exportLimits.rowsPerPage } as const;
       const { rows, next } = await this.#queryList({ ...query, withinMs: requestTimeouts.readDeadlineMs });
       if (next === undefined) throw new TableUnavailable();

@@ -13,7 +13,7 @@ const proxy = `${origin}/behind/a/prefix`;
 /** Follows a list as a client does whose proxy strips a prefix from each path. */
 async function follow(world: World, path: string) {
   const [rows, caches]: [unknown[], unknown[]] = [[], []];
-  for (let url = proxy + path; ; ) {
+  for (let url = proxy + path; ;) {
     assert.ok(url.startsWith(proxy) && caches.length < 100, url);
     const { status, headers, body } = await world.get(url.slice(proxy.length), { headers: { origin } });
     assert.equal(status, 200, `${url}: ${body.error?.message}`);

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { connect, type Socket } from "node:net";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import {
   startWorldForTest,
@@ -28,7 +28,7 @@ function nestingDepth(value: unknown): number {
   return 1 + Math.max(0, ...Object.values(value).map(nestingDepth));
 }
 
-test("the measured JSON nesting depth ignores brackets inside strings", () => {
+test("the measured JSON nesting depth ignores brackets inside strings", async () => {
   const texts = fc.string({ unit: fc.constantFrom(...'[]{}"\\,: aé') });
   const values = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -39,7 +39,7 @@ test("the measured JSON nesting depth ignores brackets inside strings", () => {
       fc.dictionary(texts, tie("value"), { maxKeys: 3 }),
     ),
   })).value;
-  fc.assert(
+  await fc.assert(
     fc.property(values, fc.integer({ min: 1, max: 9 }), (value, piece) => {
       const json = utf8Bytes(JSON.stringify(value));
       const depth = nestingDepth(value);

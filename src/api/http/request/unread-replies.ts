@@ -27,7 +27,7 @@ class UnreadReplies {
 
   constructor(socket: Socket, replies: Metrics["replies"]) {
     this.#totals = replies;
-    // Release all of the connection's replies when it closes. Node 24.9 emits "close" only on the reply that is being
+    // Release all of the connection's replies when it closes. Node may emit "close" only on the reply that is being
     // written, not on those queued behind it.
     socket.once("close", () => {
       for (const response of this.#bytesByResponse.keys()) this.#release(response);

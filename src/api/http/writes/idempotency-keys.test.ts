@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { orderNumber, sessionId } from "../../../lib/units.ts";
 import {
@@ -17,10 +17,10 @@ const otherClusterKeys = new IdempotencyKeys("cd".repeat(32));
 const session = sessionId(3);
 const batchContentHash: Hash128 = [1, 2, 3, 4];
 
-test("any front-end can decode an idempotency key that another front-end of the cluster issued", () => {
+test("any front-end can decode an idempotency key that another front-end of the cluster issued", async () => {
   const another = new IdempotencyKeys(clusterSecret);
   const numbers = fc.integer({ min: 1, max: 2 ** 50 });
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, numbers, fc.integer({ min: 1, max: 10_000 }), (of, first, count) => {
       const issued = { kind: "issued", session: sessionId(of), first };
       const single = idempotencyKeys.issue(sessionId(of), first);

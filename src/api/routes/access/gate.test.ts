@@ -305,7 +305,7 @@ describe("authentication and authorization of requests", { concurrency: true }, 
       await (await fetch(`${world.url}/changes?format=csv`, { headers: localTokenHeaders })).text();
     assert.match(await exported(), /,key,key_id,buyer,note\r\n.*hold-made.*,web,\d+,ann,\r\n/);
     assert.match(await exported(), /,local,,,'=broken\r\n/);
-    for (let after: string | undefined = "0"; after !== undefined; )
+    for (let after: string | undefined = "0"; after !== undefined;)
       after = (
         (await world.post("/customers/forget", { customer: "ann", after, force: true }, localTokenHeaders))
           .body.data as {

@@ -42,7 +42,7 @@ async function startShopWithHiddenItem(t: TestContext, options?: WorldOptions) {
   const read = async (path: string, headers: Headers = {}) =>
     (await fetch(shop.world.url + path, { headers })).text();
   const warm = async (path: string, headers: Headers = {}) => {
-    for (let isHit = false; !isHit; )
+    for (let isHit = false; !isHit;)
       isHit = (await shop.world.get(path, { headers })).headers.get("x-cache") === "hit";
   };
   return { ...shop, id, buyer, admin, read, warm };

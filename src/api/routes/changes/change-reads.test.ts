@@ -27,7 +27,7 @@ async function readChangesPage(
 /** Reads all changes after a position, page by page. */
 async function readAllChanges(query: string, after = "0"): Promise<readonly Change[]> {
   const found: Change[] = [];
-  for (let next = after; ; ) {
+  for (let next = after; ;) {
     const page = await readChangesPage(`${query}&after=${next}`);
     found.push(...page.found);
     if (page.found.length === 0) return found;

@@ -66,7 +66,7 @@ test("the links of a backward read lead through the reversed feed, and end", asy
   const { world, ok, refused } = await drawShop(t);
   for (const filter of ["", "&name=Cup"]) {
     const found: object[] = [];
-    for (let query: string | undefined = `?before=999999&limit=9${filter}`; query !== undefined; ) {
+    for (let query: string | undefined = `?before=999999&limit=9${filter}`; query !== undefined;) {
       const reply: Response = await fetch(`${world.url}/changes${query}`);
       found.push(...((await reply.json()) as { data: object[] }).data);
       query = /<(.*)>/.exec(reply.headers.get("link") ?? "")?.[1];

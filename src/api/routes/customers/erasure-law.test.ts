@@ -20,13 +20,13 @@ const fish = { name: "FishCo", quantity: 1 };
 const firstSeed = Number(process.env.BAZAAR_TEST_SEED ?? 1);
 
 async function erase({ ok }: Shop, subject: object): Promise<void> {
-  for (let after = "0"; after !== undefined; )
+  for (let after = "0"; after !== undefined;)
     after = (await ok("POST /customers/forget", { ...subject, after, force: true })).next;
 }
 
 async function readFeed({ world }: Shop): Promise<string> {
   let text = "";
-  for (let after = 0; after < world.market.position; ) {
+  for (let after = 0; after < world.market.position;) {
     const { body } = await world.get(`/changes?after=${after}&limit=1000`);
     text += JSON.stringify(body);
     after = Number(body.next);

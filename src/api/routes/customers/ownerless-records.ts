@@ -36,7 +36,7 @@ const ownerlessIn = ({ changes }: Row): Position[] =>
 
 async function readAll(reads: TableReads, selection: ChangeSelection): Promise<Row[]> {
   const rows: Row[] = [];
-  for (let after: number | undefined = 0; after !== undefined; ) {
+  for (let after: number | undefined = 0; after !== undefined;) {
     const page = await reads.readSelectedChanges(selection, after, requestLimits.erasedRows);
     rows.push(...page.rows);
     after = page.next;

@@ -84,7 +84,7 @@ export async function searchRefusedHolds(
   now: () => number,
 ): Promise<readonly Hash128[]> {
   const untilMs = now() + searchMsMax;
-  for (let after = from; after !== undefined && now() < untilMs; ) {
+  for (let after = from; after !== undefined && now() < untilMs;) {
     const page = await reads.readSelectedChanges({ customer }, after, requestLimits.erasedRows);
     const changes = page.rows.flatMap((row) => row.changes);
     const holds = findRefusedHolds(schema, changes);

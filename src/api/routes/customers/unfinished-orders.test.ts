@@ -33,7 +33,7 @@ async function openShop(t: TestContext, options?: WorldOptions) {
     },
     /** Erases as far as the market allows, and returns the orders for which it refuses. */
     async erase(subject: object): Promise<unknown> {
-      for (let after = "0"; after !== undefined; ) {
+      for (let after = "0"; after !== undefined;) {
         const { data, error } = await send(forget, { ...subject, after });
         if (error !== undefined) return error.orders ?? assert.fail(error.message);
         after = data.next;

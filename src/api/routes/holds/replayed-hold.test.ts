@@ -1,7 +1,7 @@
 /** Tries idempotency keys (docs/build/api.md) on drawn histories of a hold. Each repeated reply is compared with the first. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeCommand } from "../../../app/schema.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import {
@@ -119,7 +119,7 @@ async function repeatAfterEachStep(world: World, history: readonly (Request | nu
 }
 
 test("a repeated hold request gets its first reply, apart from what was erased and from replaced metadata", async () => {
-  const property = fc.asyncProperty(histories, async (history) => {
+  const property = fc.property(histories, async (history) => {
     const world = await startWorld();
     world.market.overrideRules({ endedHoldTicks });
     try {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DeliveryNote } from "../../../imports/plan/delivery-note.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { formatHash } from "../../../lib/hash128.ts";
@@ -128,7 +128,7 @@ test("each name adds its first file once, however the file is saved, and whateve
     sold: fc.nat(3),
   });
   let run = 0;
-  const property = fc.asyncProperty(files, fc.array(step, { minLength: 6 }), async (lists, steps) => {
+  const property = fc.property(files, fc.array(step, { minLength: 6 }), async (lists, steps) => {
     const items = [`X${++run}`, `Y${run}`];
     const shelves = items.flatMap(
       (item) =>

@@ -85,7 +85,7 @@ export async function submitImport(
 
 /** Resolves when no committed import remains to be applied. */
 export async function applyCommittedImport(context: ChangeContext): Promise<Position | Problem> {
-  for (const deadlineMs = context.now() + importLimits.applyWaitMs; context.now() < deadlineMs; ) {
+  for (const deadlineMs = context.now() + importLimits.applyWaitMs; context.now() < deadlineMs;) {
     const reply = await submitCommand(context, { kind: "apply-import" });
     if (reply?.kind === "import" && reply.parts === 0) return reply.position;
   }

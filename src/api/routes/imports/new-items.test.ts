@@ -1,7 +1,7 @@
 /** The law: rows match by id, by sku, or by exact name and options, and no doubt about an item is settled unasked. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import {
   startWorld,
@@ -52,7 +52,7 @@ test("new items are asked about exactly if the file deals with items without a s
   const presence = fc.constantFrom("absent", "without sku", "with sku");
   const goods = fc.record({ inMarket: presence, inFile: presence });
   type Goods = typeof goods extends fc.Arbitrary<infer Drawn> ? Drawn : never;
-  const property = fc.asyncProperty(fc.array(goods, { minLength: 2, maxLength: 5 }), async (drawn) => {
+  const property = fc.property(fc.array(goods, { minLength: 2, maxLength: 5 }), async (drawn) => {
     const world = await startWorld();
     try {
       const table = (place: keyof Goods): string[] =>

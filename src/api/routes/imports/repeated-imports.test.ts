@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { idempotencyKeyId } from "../../../app/fixture.test-support.ts";
 import { encodeCommand } from "../../../app/schema.ts";
 import { byDepth, longTest } from "../../../lib/depth.test-support.ts";
@@ -357,7 +357,7 @@ for (const [format, someRows, withPrices, withCounts] of formats)
       );
       return fc.tuple(fc.constant(rows), fc.array(pass, { minLength: 3, maxLength: 3 }));
     });
-    const property = fc.asyncProperty(cases, async ([rows, passes]) => {
+    const property = fc.property(cases, async ([rows, passes]) => {
       const world = await startWorld();
       try {
         for (const [pass, [order, files]] of passes.entries()) {

@@ -3,7 +3,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { shopNames } from "../../../imports/interpret/shops/shop-header.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import {
@@ -146,7 +146,7 @@ test("re-importing a shop's file with fewer rows, a corrected title or a new var
         ]);
         assert.equal((await importSuccessfully(world, sample, "?dryRun=true")).format, format.name);
         let runs = 0;
-        const property = fc.asyncProperty(
+        const property = fc.property(
           arbitraryProducts,
           fc.array(arbitraryStep, { minLength: 1, maxLength: 4 }),
           (given, steps) => runImportSteps(world, format, runs++, given, steps),
@@ -164,7 +164,7 @@ test("correcting a name in an exported file and importing the file renames the i
   const world = await startWorldForTest(t);
   let runs = 0;
   const edits = fc.array(fc.constantFrom("omit", "keep", "title", "variant"), { minLength: 3, maxLength: 3 });
-  const property = fc.asyncProperty(edits, fc.boolean(), async (chosen, hasSkus) => {
+  const property = fc.property(edits, fc.boolean(), async (chosen, hasSkus) => {
     const title = `Kettel ${runs++}`;
     const added = chosen.map((_, i) => `${title},size=S${i},${hasSkus ? `${runs}-S${i}` : ""},9,1`);
     await importSuccessfully(world, ["product,options,sku,price,quantity", ...added].join("\n"));

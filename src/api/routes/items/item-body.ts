@@ -125,8 +125,7 @@ function newItemSchema({ name, other }: TextSchemas): Reader<ItemDefinition & Wi
 
 /** A command that changes an item, without its request id and without the reference to the item. */
 export type ItemChange =
-  | Omit<CommandOf<"change-item">, "id" | "item">
-  | Omit<CommandOf<"edit-item">, "id" | "item">;
+  Omit<CommandOf<"change-item">, "id" | "item"> | Omit<CommandOf<"edit-item">, "id" | "item">;
 
 function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote> {
   const fields = {

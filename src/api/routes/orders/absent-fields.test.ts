@@ -1,7 +1,7 @@
 /** The law of "none": a request with `null` or `[]` for none is the same request as one without that field. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { idempotencyKeyId } from "../../../app/fixture.test-support.ts";
 import { encodeCommand } from "../../../app/schema.ts";
 import { orderNumber, position } from "../../../lib/units.ts";
@@ -34,7 +34,7 @@ test("a request that spells out what it lacks is a repeat of the request that om
       names,
       names,
       [],
-      ...fc.sample(fc.subarray(names), { seed, numRuns: 3 }),
+      ...(await fc.sample(fc.subarray(names), { seed, numRuns: 3 })),
     ].entries()) {
       const nones = drawn.map((name) => [name, name === "metadata" && i % 2 === 1 ? [] : null]);
       const spelled = { ...body, ...Object.fromEntries(nones) };

@@ -251,7 +251,7 @@ test("the metadata of an order or hold is hidden from strangers, and erased toge
     JSON.stringify([await shop.ok("GET /orders/0"), await shop.ok("GET /orders/1")]),
     /PRIVATE/,
   );
-  for (let after: string | undefined = "0"; after !== undefined; )
+  for (let after: string | undefined = "0"; after !== undefined;)
     after = (await ok("POST /customers/forget", { customer: "ann", after, force: true })).next;
   const seen = [
     await ok("PATCH /orders/0", { metadata: { d: "new" } }),

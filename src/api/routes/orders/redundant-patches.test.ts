@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
 
 const purchase = { name: "Mug", quantity: 1, customer: "ann" };
@@ -20,9 +20,9 @@ for (const list of ["orders", "holds"])
     await add("Mug", { quantity: 9 });
     const { id, number = id } = await ok(`POST /${list}`, purchase);
     const countChanges = async (): Promise<number> => (await ok("GET /changes?after=0&limit=1000")).length;
-    const patches = fc
-      .sample(patch, { seed: 1, numRuns: 30 })
-      .map(({ note, ...body }, i) => (list === "orders" && i % 3 === 0 ? { ...body, note } : body));
+    const patches = (await fc.sample(patch, { seed: 1, numRuns: 30 })).map(({ note, ...body }, i) =>
+      list === "orders" && i % 3 === 0 ? { ...body, note } : body,
+    );
     const send = (i: number) =>
       ok(`PATCH /${list}/${number}`, patches[i], { "idempotency-key": `patch-${i}` });
     const replies: { readonly metadata?: Record<string, string> }[] = [];

@@ -1,7 +1,7 @@
 /** The law of sold skus: every view of an order shows the skus that its items had at the sale. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { bodyWithLines, shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
 
 interface Shown {
@@ -52,7 +52,7 @@ for (const seed of [1, 2])
       sales.push({ skus: current, reply, send });
     };
     await sell("POST /orders", bodyWithLines({ Lid: 30, Set: 1 }));
-    for (const [i, [kind, name]] of fc.sample(steps, { seed, numRuns: 20 }).entries()) {
+    for (const [i, [kind, name]] of (await fc.sample(steps, { seed, numRuns: 20 })).entries()) {
       const basket = { ...bodyWithLines({ [name]: 1 }), customer: "ann" };
       if (kind === "order") await sell("POST /orders", basket);
       else if (kind === "exchange")

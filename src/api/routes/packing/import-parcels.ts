@@ -84,7 +84,7 @@ async function shipOrders(call: ImportCall, reads: TableReads, file: ParcelFile)
   const ship = (each: OrderWithRows) => shipOrder(call, reads, file, each, pickListOf(each.order));
   const results: OrderResult[] = [];
   try {
-    for (let groupSize = 1; waiting.length > 0; ) {
+    for (let groupSize = 1; waiting.length > 0;) {
       const group = await withStates(waiting.splice(0, groupSize));
       // Reading many large orders at once would block a replica. So the group size doubles after a group with little
       // work, and falls back to 1 after a group with more work than one turn allows.

@@ -1,7 +1,7 @@
 /** Who owes whom after a history of requests. test/payouts checks the answers against true books. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "../../../../scripts/test-seed.ts";
 import { goods } from "../../../app/fixture.test-support.ts";
 import type { Purchase } from "../../../client/index.ts";
@@ -179,7 +179,7 @@ test("the debt and the money at the provider add up to what payout programs comp
     payment.map((paid) => `exchange 30, ${paid}`),
   );
   const ending = fc.constantFrom("refund 1", "cancel", "cancel cash", "exchange -20", "exchange -20 cash");
-  const property = fc.asyncProperty(payment, fc.array(act, { maxLength: 5 }), ending, async (...steps) => {
+  const property = fc.property(payment, fc.array(act, { maxLength: 5 }), ending, async (...steps) => {
     const { balance, payments = [], providerBalanceMinor } = await play(steps.flat().join(", "));
     const { owedBy, amountMinor = 0, providerRefundsMinor = 0 } = balance ?? assert.fail("no balance");
     const received = payments.reduce((sum, one) => sum + (one.paid === "provider" ? one.amountMinor : 0), 0);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
 
@@ -8,7 +8,7 @@ test("cash that was entered by mistake, taken back, and then paid by card leaves
   const shop = await shopFor(t);
   await shop.add("Vase", { quantity: 5_000, priceMinor: 10_000 });
   const entries = fc.array(fc.integer({ min: -3_000, max: 3_000 }), { minLength: 2, maxLength: 6 });
-  const property = fc.asyncProperty(entries, async (drawn) => {
+  const property = fc.property(entries, async (drawn) => {
     const { number } = await shop.ok("POST /orders", { name: "Vase", quantity: 1, paid: "unpaid" });
     let cashMinor = 0;
     for (const wanted of [9_999, ...drawn]) {

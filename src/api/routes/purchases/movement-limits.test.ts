@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
 
@@ -140,7 +140,7 @@ test("a movement never makes the program pay, or pays what it may pay, and every
   const seen = new Set<string>();
   let tillMinor = 0;
   const steps = fc.array(step, { minLength: 8, maxLength: 20, size: "max" });
-  const property = fc.asyncProperty(fc.constantFrom(0, 40, 100), steps, async (cardMinor, drawn) => {
+  const property = fc.property(fc.constantFrom(0, 40, 100), steps, async (cardMinor, drawn) => {
     const { number } = await shop.ok("POST /orders", { name: "Vase", quantity: 1, paid: "unpaid" });
     const card = { paid: "provider", reference: `pi_${number}`, amountMinor: cardMinor };
     if (cardMinor > 0) await shop.ok(`POST /orders/${number}/payment`, card);
@@ -190,7 +190,7 @@ test("a correction needs an entry of its method and direction, and uses that ent
   const method = fc.constantFrom("cash" as const, "bank" as const);
   const kind = fc.constantFrom("in", "refund", "take back", "rebook in", "rebook out");
   const steps = fc.array(fc.tuple(kind, method, fc.constantFrom(5, 10)), { minLength: 10, maxLength: 10 });
-  const property = fc.asyncProperty(steps, async (drawn) => {
+  const property = fc.property(steps, async (drawn) => {
     const { number } = await shop.ok("POST /orders", { name: "Vase", quantity: 1, paid: "unpaid" });
     const [cameIn, wentOut] = [
       { cash: 0, bank: 0 },

@@ -71,7 +71,7 @@ async function openShop(t: TestContext, received: Record<string, number>, option
     },
     async lists(expected: readonly string[], filter = {}): Promise<void> {
       const found: string[] = [];
-      for (let before: string | undefined = "999"; before !== undefined; ) {
+      for (let before: string | undefined = "999"; before !== undefined;) {
         const { purchases, next } = await market.purchasesInNeed({ ...filter, before, limit: 1 });
         found.push(...purchases.map(({ orders, need }) => `${orders}: ${need?.reason} ${need?.amountMinor}`));
         before = next;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { present } from "../../../lib/assert.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { dayMs, quarterHourMs } from "../../../lib/iso-time.ts";
@@ -39,10 +39,10 @@ for (const [name, date, begins, hours, periods] of dayCases)
     assert.deepEqual([byHour[0], byHour.at(-1), byHour.length - 1], [first, first + 4 * hours, periods]);
   });
 
-test("in any time zone, each day of a report begins exactly when the local date changes", () => {
+test("in any time zone, each day of a report begins exactly when the local date changes", async () => {
   const names = fc.constantFrom(...Intl.supportedValuesOf("timeZone"));
   const firstDays = fc.integer({ min: dayNumberOf("2012-01-01"), max: dayNumberOf("2040-01-01") });
-  fc.assert(
+  await fc.assert(
     fc.property(names, firstDays, (timeZone, from) => {
       const { format } = new Intl.DateTimeFormat("sv-SE", { timeZone });
       const bounds = computePeriodBounds(timeZoneNamed(timeZone), from, from + 199, "day");

@@ -113,7 +113,7 @@ async function readRows(
 /** Yields the rows of one order, except those of movements that were recorded by themselves. */
 async function* readRowsOfOrder(reads: TableReads, state: OrderState): AsyncGenerator<CashBookRow, void> {
   const order = state.order.number;
-  for (let after: number | undefined = 0; after !== undefined; ) {
+  for (let after: number | undefined = 0; after !== undefined;) {
     const { rows, next } = await reads.readSelectedChanges({ order }, after, requestLimits.pageMax);
     for (const candidate of rows.filter(({ position }) => position <= reads.position).flatMap(candidatesIn))
       if (candidate.order === order && candidate.change.kind !== "money-moved")

@@ -54,7 +54,7 @@ async function scanFeed(
   limit: number,
   visit: (change: RenderedChange) => boolean,
 ): Promise<boolean> {
-  for (let [after, seen] = [position(first.position - 1), 0]; after < last; ) {
+  for (let [after, seen] = [position(first.position - 1), 0]; after < last;) {
     const page = seen < limit && (await readFeedPage(source, after, last));
     if (!page) return false;
     for (const [change, place] of placedChanges(source.renderer, page.rows)) {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { splitByWeight } from "./line-shares.ts";
 
-test("a split gives the odd cents to the largest remainders, both below and above 2^53", () => {
+test("a split gives the odd cents to the largest remainders, both below and above 2^53", async () => {
   // The product of two amounts near 95 million is near 2^53.
   const amount = fc.oneof(
     fc.integer({ min: 0, max: 9 }),
@@ -11,7 +11,7 @@ test("a split gives the odd cents to the largest remainders, both below and abov
     fc.integer({ min: 0, max: 1e13 }),
   );
   const weightLists = fc.array(amount, { minLength: 1, maxLength: 6 }).filter((all) => all.some(Boolean));
-  fc.assert(
+  await fc.assert(
     fc.property(amount, weightLists, (whole, weights) => {
       const total = weights.reduce((sum, weight) => sum + BigInt(weight), 0n);
       const shares = splitByWeight(whole, weights);

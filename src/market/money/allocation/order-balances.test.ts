@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { OrderBalances } from "./order-balances.ts";
 
 const orderWithTaxes = (priceMinor: number, taxes: readonly number[]) => ({
@@ -10,9 +10,9 @@ const orderWithTaxes = (priceMinor: number, taxes: readonly number[]) => ({
   },
 });
 
-test("a refund's share of a tax is rounded half up, both below and above 2^53", () => {
+test("a refund's share of a tax is rounded half up, both below and above 2^53", async () => {
   const amount = fc.oneof(...[9, 1e8, 1e12].map((max) => fc.integer({ min: 1, max })));
-  fc.assert(
+  await fc.assert(
     fc.property(amount, amount, amount, (price, tax, wanted) => {
       const refundMinor = Math.min(wanted, price);
       const balances = new OrderBalances(orderWithTaxes(price, [tax]));

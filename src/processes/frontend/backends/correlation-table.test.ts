@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { CorrelationTable } from "./correlation-table.ts";
 
-test("a correlation table behaves like an insertion-ordered Map, even when some old ids are never deleted", () => {
+test("a correlation table behaves like an insertion-ordered Map, even when some old ids are never deleted", async () => {
   const steps = fc.array(
     fc.oneof(
       fc.record({ add: fc.integer({ min: 1, max: 3_000 }) }),
@@ -11,7 +11,7 @@ test("a correlation table behaves like an insertion-ordered Map, even when some 
     ),
     { maxLength: 12 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (course) => {
       const table = new CorrelationTable<string>();
       const model = new Map<number, string>();

@@ -20,7 +20,7 @@ function createDetector() {
   });
   let nowMs = 0;
   const pass = (ms: number, stepMs = 10): string[] => {
-    for (const endMs = nowMs + ms; nowMs < endMs; ) {
+    for (const endMs = nowMs + ms; nowMs < endMs;) {
       nowMs += stepMs;
       detector.tick(nowMs, peers);
     }

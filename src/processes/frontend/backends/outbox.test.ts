@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { outboxLimits } from "../../../api/http/request/limits.ts";
 import { type FailureCode, failures } from "../../../lib/failure.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
@@ -188,8 +188,8 @@ const randomEvent = fc.oneof(
   weighted(3, step("wait", { ms: fc.integer({ min: 1, max: 4_000 }) })),
 );
 
-test("under random failures, a front-end resolves every order exactly once, and never falsely reports that it had no effect", () => {
-  fc.assert(
+test("under random failures, a front-end resolves every order exactly once, and never falsely reports that it had no effect", async () => {
+  await fc.assert(
     fc.property(fc.array(randomEvent, { maxLength: 80 }), (course) => {
       let nowMs = 1;
       const outbox = new Outbox<number>(nowMs);

@@ -156,7 +156,7 @@ export class Outbox<T> {
     if (outgoing.length === 0) return;
     assert(leader !== undefined, "submissions are queued although no leader is known");
     this.#outgoing = [];
-    for (let at = 0; at < outgoing.length; ) {
+    for (let at = 0; at < outgoing.length;) {
       const frame: PendingSubmission<T>[] = [];
       for (let bytes = 0; at < outgoing.length && bytes < outboxLimits.frameBytes; at++) {
         const pending = outgoing[at] as PendingSubmission<T>;

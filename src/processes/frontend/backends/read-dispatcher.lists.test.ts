@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { queryLimits } from "../../../api/http/request/limits.ts";
 import type { ListQuery, QueryCallback } from "../../../api/http/services/replica-client.ts";
 import { position } from "../../../lib/units.ts";
@@ -103,7 +103,7 @@ class World {
 
   advanceTime(ms: number): void {
     this.flush();
-    for (const endMs = this.nowMs + ms; this.nowMs < endMs; ) {
+    for (const endMs = this.nowMs + ms; this.nowMs < endMs;) {
       this.nowMs += 10;
       this.#reads.tick(this.nowMs);
       this.flush();
@@ -219,7 +219,7 @@ describe("a list query", () => {
   });
 });
 
-test("for any event sequence, every list query completes exactly once by its deadline", () => {
+test("for any event sequence, every list query completes exactly once by its deadline", async () => {
   const links = [1, 2, 3, 11, 12];
   const happening = fc.oneof(
     step("ask", { query: fc.constantFrom(ordersQuery, itemsQuery) }),
@@ -230,7 +230,7 @@ test("for any event sequence, every list query completes exactly once by its dea
     step("links", { open: fc.subarray(links) }),
     step("pass", { ms: fc.integer({ min: 1, max: 90 }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(happening, { maxLength: 40 }), (course) => {
       const world = new World();
       const ends: { readonly untilMs: number; count: number }[] = [];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { queryLimits } from "../../../api/http/request/limits.ts";
 import type { Recipient } from "../../../api/http/services/replica-client.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
@@ -300,8 +300,8 @@ const randomEvent = fc.oneof(
   step("wait", { ms: fc.integer({ min: 1, max: 1_500 }) }),
 );
 
-test("under random events, every read is answered once by its deadline, and reads that need the leader go only to the leader", () => {
-  fc.assert(
+test("under random events, every read is answered once by its deadline, and reads that need the leader go only to the leader", async () => {
+  await fc.assert(
     fc.property(fc.array(randomEvent, { maxLength: 80 }), (course) => {
       const dispatcher = new ReadDispatcher();
       let nowMs = 0;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { noTimer, type TimerEntry, TimerWheel } from "./timer-wheel.ts";
 
 interface TestEntry extends TimerEntry<TestEntry> {
@@ -9,13 +9,13 @@ interface TestEntry extends TimerEntry<TestEntry> {
 
 const testEntry = (name: number): TestEntry => ({ name, ...noTimer });
 
-test("a timer wheel returns each entry once, at the first poll at or after its due time, even if it was rescheduled", () => {
+test("a timer wheel returns each entry once, at the first poll at or after its due time, even if it was rescheduled", async () => {
   const step = fc.oneof(
     fc.record({ set: fc.nat(20), inMs: fc.integer({ min: -50, max: 12_000 }) }),
     fc.record({ clear: fc.nat(20) }),
     fc.record({ lookAfterMs: fc.oneof(fc.nat(30), fc.nat(20_000)) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), fc.nat(100_000), (course, startMs) => {
       const wheel = new TimerWheel<TestEntry>();
       const things = Array.from({ length: 21 }, (_, name) => testEntry(name));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { cacheLimits } from "../../../api/http/request/limits.ts";
 import { position, term } from "../../../lib/units.ts";
 import type { LeaseGrant } from "../../../protocol/lease.ts";
@@ -124,7 +124,7 @@ describe("a lease", () => {
   });
 });
 
-test("whatever events occur, a front-end's permission to answer from its cache never lasts longer than the leader allowed", () => {
+test("whatever events occur, a front-end's permission to answer from its cache never lasts longer than the leader allowed", async () => {
   const terms = fc.integer({ min: 1, max: 2 });
   const sessions = fc.integer({ min: 1, max: 3 });
   const leaders = fc.record({ link: fc.constantFrom(1, 2), term: terms });
@@ -135,7 +135,7 @@ test("whatever events occur, a front-end's permission to answer from its cache n
     step("leader", { leader: fc.option(leaders, { nil: undefined }) }),
     step("recall", { session: sessions }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(happening, { maxLength: 60 }), (course) => {
       const lease = new Lease();
       const sentMs = new Map<number, number>();

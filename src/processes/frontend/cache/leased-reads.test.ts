@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { CacheableRead } from "../../../api/http/reads/item-read.ts";
 import { cacheLimits } from "../../../api/http/request/limits.ts";
 import { itemId } from "../../../lib/units.ts";
@@ -169,9 +169,9 @@ const randomEvent = fc.oneof(
   weighted(1, step("recall")),
 );
 
-test("for any event sequence, a read sees every write acknowledged before it began, and no uncommitted write", () => {
+test("for any event sequence, a read sees every write acknowledged before it began, and no uncommitted write", async () => {
   let shown = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(randomEvent, { maxLength: 300, size: "max" }),
       fc.integer({ min: 1, max: 6 }),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import { itemId, type Position, position } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
@@ -202,7 +202,7 @@ describe("the cache", () => {
 const itemIds = [1, 2, 3, 4, 5];
 const topicOfItem = (id: number): string => (id % 2 === 0 ? "even" : "odd");
 
-test("for any event sequence, the cache holds no invalidated value and stays within its limit", () => {
+test("for any event sequence, the cache holds no invalidated value and stays within its limit", async () => {
   const some = fc.subarray(itemIds, { minLength: 1 });
   const key = fc.constantFrom<CacheKey>(...itemIds, "", "even", "odd");
   const happening = fc.oneof(
@@ -213,7 +213,7 @@ test("for any event sequence, the cache holds no invalidated value and stays wit
     weighted(6, step("fill", { key, back: fc.nat(3), early: fc.nat(9) })),
     weighted(1, step("session")),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(happening, { maxLength: 80 }), fc.integer({ min: 1, max: 6 }), (course, bound) => {
       const cache = createCache(bound, 0);
       /** For each item, the positions at which it changed. `log` records which items each entry changed. */

@@ -89,7 +89,7 @@ function parseHeaderFields(text: string): HeaderFields | undefined {
   let hosts = 0;
   let isLikelyToRecur = true;
   let sentId: string | undefined;
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const colon = text.indexOf(":", at);
     const lineEnd = text.indexOf("\r", colon);
     const end = lineEnd === -1 ? text.length : lineEnd;

@@ -17,7 +17,7 @@ const fishBatch = { orders: [fishOrder] };
 /** Fetches all pages of a list by following each page's reference to the next. */
 async function fetchAllPages(world: World, path: string, parameter: string) {
   const found = [];
-  for (let next: string | undefined = ""; next !== undefined; ) {
+  for (let next: string | undefined = ""; next !== undefined;) {
     const { body } = await world.get(`${path}${next && `&${parameter}=${next}`}`);
     found.push(...body.list);
     next = body.next;

@@ -1,5 +1,5 @@
 /** Generators for the steps of random event sequences in property tests. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** Returns a fast-check generator of events with this `kind` and with random values for the given fields. */
 export function step<const Kind extends string, Fields extends object = object>(

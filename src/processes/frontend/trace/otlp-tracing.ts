@@ -13,16 +13,21 @@ import {
   envDetector,
   resourceFromAttributes,
 } from "@opentelemetry/resources";
-import { BasicTracerProvider, BatchSpanProcessor, type SpanExporter } from "@opentelemetry/sdk-trace-base";
+import { BatchSpanProcessor, type SpanExporter, TracerProvider } from "@opentelemetry/sdk-trace";
 import type { Tracing } from "../../../api/http/request/tracing.ts";
 import { within } from "../../../lib/waiting.ts";
 import type { FrontendConfig, ProcessHost } from "../../../protocol/process.ts";
+import { readSampler } from "./sampler.ts";
 import { createSpanSource } from "./span-source.ts";
 import { createTokenBucket } from "./token-bucket.ts";
 
 /** A quarter of the SDK's default, because a batch is encoded on the thread that serves orders. */
 const spansPerExport = 128;
+// The defaults of OpenTelemetry's specification.
 const queuedSpansMax = 2_048;
+const exportEveryMs = 5_000;
+const exportTimeoutMs = 30_000;
+const attributesMax = 128;
 /** How long a stopping front-end waits for its last export. */
 const lastExportMs = 500;
 const warningLimits = { burst: 3, perSecond: 1 / 60 } as const;
@@ -31,6 +36,9 @@ const exporterSetting = (name: string): string | undefined =>
   (
     getStringFromEnv(`OTEL_EXPORTER_OTLP_TRACES_${name}`) ?? getStringFromEnv(`OTEL_EXPORTER_OTLP_${name}`)
   )?.trim();
+
+const attributeLimit = (name: string): number | undefined =>
+  getNumberFromEnv(`OTEL_SPAN_ATTRIBUTE_${name}_LIMIT`) ?? getNumberFromEnv(`OTEL_ATTRIBUTE_${name}_LIMIT`);
 
 /** Returns the exporter, or what is wrong with the variables. */
 function createExporter(): SpanExporter | string {
@@ -77,13 +85,23 @@ export function startTracing(
     warn(`${name} must be an integer of at least 1, so ${byDefault} is used instead of ${size}.`);
     return byDefault;
   };
-  const maxExportBatchSize = readSize("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", spansPerExport);
-  const maxQueueSize = readSize("OTEL_BSP_MAX_QUEUE_SIZE", queuedSpansMax);
-  const provider = new BasicTracerProvider({
+  const processor = new BatchSpanProcessor({
+    exporter,
+    maxExportBatchSize: readSize("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", spansPerExport),
+    maxQueueSize: readSize("OTEL_BSP_MAX_QUEUE_SIZE", queuedSpansMax),
+    scheduledDelayMillis: getNumberFromEnv("OTEL_BSP_SCHEDULE_DELAY") ?? exportEveryMs,
+    exportTimeoutMillis: getNumberFromEnv("OTEL_BSP_EXPORT_TIMEOUT") ?? exportTimeoutMs,
+  });
+  const provider = new TracerProvider({
     resource: defaultResource()
       .merge(resourceFromAttributes(service))
       .merge(detectResources({ detectors: [envDetector] })),
-    spanProcessors: [new BatchSpanProcessor(exporter, { maxExportBatchSize, maxQueueSize })],
+    sampler: readSampler(warn),
+    spanLimits: {
+      attributeCountLimit: attributeLimit("COUNT") ?? attributesMax,
+      attributeValueLengthLimit: attributeLimit("VALUE_LENGTH") ?? Infinity,
+    },
+    spanProcessors: [processor],
   });
   const scheme = config.tls === undefined ? "http" : "https";
   return {

@@ -1,11 +1,7 @@
 /** Tests which requests are exported, and the bounds of a trace. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  BasicTracerProvider,
-  InMemorySpanExporter,
-  SimpleSpanProcessor,
-} from "@opentelemetry/sdk-trace-base";
+import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
 import type { RequestRecord } from "../../../protocol/process.ts";
 import { createSpanSource } from "./span-source.ts";
 
@@ -14,7 +10,7 @@ const traceId = "a".repeat(32);
 
 function setUp() {
   const [exporter, clock] = [new InMemorySpanExporter(), { ms: 0 }];
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer(
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer(
     "test",
   );
   const source = createSpanSource({ tracer, scheme: "http", now: () => clock.ms, warn: () => {} });

@@ -1,7 +1,7 @@
 /** Tests `Session` and `SessionKeeper`. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sessionLimits } from "../../../api/http/request/limits.ts";
 import type { SubmissionCallback } from "../../../api/http/services/replica-client.ts";
 import { decodeCommand, encodeCommand, encodeReply } from "../../../app/schema.ts";
@@ -82,9 +82,9 @@ describe("a front-end's session", () => {
     assert.deepEqual(session.acknowledge(laterMs + acknowledgeMs), acknowledgeCommand(2));
   });
 
-  test("a session acknowledges replies only up to its first unanswered command, and excludes the replies that it still needs", () => {
+  test("a session acknowledges replies only up to its first unanswered command, and excludes the replies that it still needs", async () => {
     const ends = fc.array(fc.tuple(fc.integer({ min: 1, max: 31 }), fc.boolean()), { maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(ends, (course) => {
         const session = sessionWith(31);
         const open = new Map<number, boolean>();

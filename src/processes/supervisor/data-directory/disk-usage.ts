@@ -2,7 +2,7 @@
  * Measures the size of a host's data and the free space on its disk. Nothing here blocks, because the supervisor must keep
  * answering while a disk hangs.
  */
-import type { StatsFs } from "node:fs";
+import type { Stats, StatsFs } from "node:fs";
 import { lstat, readdir, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { within } from "../../../lib/waiting.ts";
@@ -51,7 +51,10 @@ export function isDiskSpaceLow(disk: FreeSpace & Pick<DiskUsage, "fullInSeconds"
  * Returns the disk space used by a file or a directory tree, in bytes. A file that is deleted during the scan counts as
  * empty.
  */
-export async function measureBytesOnDisk(path: string, statOf = lstat): Promise<number> {
+export async function measureBytesOnDisk(
+  path: string,
+  statOf: (path: string) => Promise<Stats> = lstat,
+): Promise<number> {
   const found = await statOf(path).catch(() => undefined);
   let bytes = (found?.blocks ?? 0) * statBlockBytes;
   if (found?.isDirectory())

@@ -127,7 +127,7 @@ export class FullCopyWriter implements BackupOutput {
   }
 
   async write(bytes: Uint8Array): Promise<void> {
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       const copied = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).copy(
         this.#partBuffer,
         this.#bytesWritten % partBytes,

@@ -72,7 +72,7 @@ export class S3Objects implements ObjectStorage {
 
   /** Yields the XML of each page of a ListObjectsV2 listing. A page may be empty although more pages follow. */
   async *#listPages(query: Readonly<Record<string, string>>): AsyncGenerator<string> {
-    for (let token: string | undefined; ; ) {
+    for (let token: string | undefined; ;) {
       const more = token === undefined ? {} : { "continuation-token": unescapeXml(token) };
       const parameters = new URLSearchParams({ "list-type": "2", ...query, ...more });
       const page = (await this.#client.request(`?${parameters}`, { method: "GET" })).toString();

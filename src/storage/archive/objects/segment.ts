@@ -147,7 +147,7 @@ export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promis
       throw new Error("the file was written by a newer version of Bazaar; upgrade to read it");
     const entries: LogEntry[] = [];
     const first = reader.varint();
-    for (const count = reader.varint(); entries.length < count; )
+    for (const count = reader.varint(); entries.length < count;)
       entries.push({
         index: logIndex(first + entries.length),
         term: term(reader.varint()),

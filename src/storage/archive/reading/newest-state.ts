@@ -123,7 +123,7 @@ export async function* readChangePages(
   store: Pick<Store, "changes">,
   filter: Omit<ChangesFilter, "limit">,
 ): AsyncGenerator<Uint8Array> {
-  for (let { after } = filter; after < filter.through; ) {
+  for (let { after } = filter; after < filter.through;) {
     const { rows, next } = await store.changes({ ...filter, after, limit: changesPerPage });
     yield rows;
     after = next;

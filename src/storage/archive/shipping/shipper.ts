@@ -448,7 +448,7 @@ export class Shipper {
    */
   async #readSegmentEntries(first: number, through: number): Promise<readonly LogEntry[]> {
     const entries: LogEntry[] = [];
-    for (let room = targetSegmentBytes; room > 0 && first + entries.length <= through; ) {
+    for (let room = targetSegmentBytes; room > 0 && first + entries.length <= through;) {
       const more = await this.#readLog(first + entries.length, room);
       if (more === undefined) break;
       for (const entry of more.filter(({ index }) => index <= through)) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import Database from "better-sqlite3";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { allTablesSql, runIndexes } from "../tables/sql-schema.ts";
 import { hasDamagedBlock } from "./block-checksums.ts";
 import { runWriter } from "./run-writer.ts";
@@ -9,7 +9,7 @@ import { liveRunsReader, runSearcher } from "./sorted-runs.ts";
 
 const damage = { code: "SQLITE_CORRUPT_INDEX", message: /wrong checksum/ };
 
-test("a flipped bit in any entry is reported by the check, by a search for that entry, and by a merge", () => {
+test("a flipped bit in any entry is reported by the check, by a search for that entry, and by a merge", async () => {
   const hash = fc.oneof(fc.nat(5), fc.nat(2 ** 32 - 1));
   const property = fc.property(
     fc.constantFrom(...runIndexes),
@@ -43,7 +43,7 @@ test("a flipped bit in any entry is reported by the check, by a search for that 
       database.close();
     },
   );
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test("a block that an older program writes under a deleted block's id inherits no checksum", () => {

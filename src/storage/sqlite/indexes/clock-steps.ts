@@ -74,7 +74,7 @@ export function periodRangeFinder(
     );
   return function* ({ since, until, after = -1, before = Number.MAX_SAFE_INTEGER }) {
     if (since === undefined && until === undefined) return yield { after, before };
-    for (let to = Math.min(before, (count.get() as number | null) ?? 0); to > after + 1; ) {
+    for (let to = Math.min(before, (count.get() as number | null) ?? 0); to > after + 1;) {
       const from = Math.max(after + 1, (stepBelow.get(to) as number | null) ?? 0);
       const first = since === undefined ? from : firstAt(since - searchMarginMs, from, to);
       yield {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type DescendingList, intersectDescending } from "./intersect-descending.ts";
 
 /**
@@ -19,9 +19,9 @@ function descendingList(numbers: readonly number[], looked = { count: 0 }): Desc
   };
 }
 
-test("`intersectDescending` yields exactly the numbers common to all lists, in descending order, and can be resumed after any of them", () => {
+test("`intersectDescending` yields exactly the numbers common to all lists, in descending order, and can be resumed after any of them", async () => {
   const numbers = fc.array(fc.nat(300), { maxLength: 400 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(numbers, { minLength: 1, maxLength: 3 }),
       fc.nat(320),
@@ -33,7 +33,7 @@ test("`intersectDescending` yields exactly the numbers common to all lists, in d
           .sort((a, b) => b - a);
         const found: number[] = [];
         let below = before;
-        for (let left = true; left; ) {
+        for (let left = true; left;) {
           left = false;
           let steps = 0;
           for (const { number, common } of intersectDescending(lists, below)) {

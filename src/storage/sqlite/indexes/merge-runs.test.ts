@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import Database from "better-sqlite3";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { itemId, orderNumber, position } from "../../../lib/units.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import { StoreDamage } from "../file/damage.ts";
@@ -136,7 +136,7 @@ describe("an index of positions, which jump at a restore", () => {
     { minLength: 40, maxLength: 120 },
   );
 
-  it("finds what a list finds after any writes, jumps, removals and restarts, and keeps one run for each older span", () => {
+  it("finds what a list finds after any writes, jumps, removals and restarts, and keeps one run for each older span", async () => {
     const property = fc.property(steps, (drawn) => {
       const database = new Database(":memory:").exec(allTablesSql);
       const [live, search] = [liveRunsReader(database, "answer"), runSearcher(database, "answer")];
@@ -172,7 +172,7 @@ describe("an index of positions, which jump at a restore", () => {
       assert.equal(new Set(live().map(({ first }) => Math.floor(first / 2 ** 31))).size, live().length);
       database.close();
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });
 

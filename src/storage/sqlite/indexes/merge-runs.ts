@@ -205,7 +205,7 @@ function mergeNextEntries(
   count: number,
   put: (run: number, hash: number, place: number) => void,
 ): number {
-  for (let moved = 0; moved < count; ) {
+  for (let moved = 0; moved < count;) {
     let least: RunCursor | undefined;
     // Among equal hashes, take the entry of the oldest run first, so that numbers ascend in the merged run.
     for (const input of inputs) if (input.hash < (least?.hash ?? Number.POSITIVE_INFINITY)) least = input;

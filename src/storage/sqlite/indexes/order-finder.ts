@@ -53,7 +53,7 @@ export function orderFinder(database: Database.Database): OrderFinder {
 
 export function iterateInChunks<Value>(read: ReadChunk<Value>): FindOrders<Value> {
   return function* (value, after, before) {
-    for (let next = before; ; ) {
+    for (let next = before; ;) {
       const numbers = read(value, after, next);
       yield* numbers;
       const last = numbers.at(-1);

@@ -25,7 +25,7 @@ export function refundFinder(database: Database.Database): FindOrders {
       CROSS JOIN refunds USING (position) WHERE ${range}`)
     .pluck();
   return function* (after, before) {
-    for (let start = before; ; ) {
+    for (let start = before; ;) {
       const end = endOfStep.get(after, start) as number | undefined;
       yield* withRefund.all(end ?? after, start) as number[];
       if (end === undefined) return;

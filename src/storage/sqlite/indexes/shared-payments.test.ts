@@ -53,7 +53,7 @@ test("the store finds each purchase that shares a payment, and no untouched one 
     for (const number of sharers(true)) everShared.add(number);
     if (step % 400 !== 0) continue;
     const found: number[] = [];
-    for (let before: OrderNumber | undefined = orderNumber(next); before !== undefined; ) {
+    for (let before: OrderNumber | undefined = orderNumber(next); before !== undefined;) {
       const page = await store.orders({ unsettled: true, mayNeedStaff: true, before, limit: next + 1 });
       found.push(...page.numbers);
       before = page.next;

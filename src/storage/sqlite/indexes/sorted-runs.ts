@@ -93,7 +93,7 @@ export const blockAfterSql = (index: RunIndex): string =>
 export function runSearcher(database: Database.Database, index: RunIndex): SearchRuns {
   const blockUpTo = database.prepare<number[], StoredBlock>(blockUpToSql(index));
   function* search(run: IndexRun, hash: number, after: number, before: number): Iterable<number> {
-    for (let upTo = Math.min(before, run.next) - 1 - run.first; upTo >= 0; ) {
+    for (let upTo = Math.min(before, run.next) - 1 - run.first; upTo >= 0;) {
       const stored = blockUpTo.get(run.id, hash, upTo);
       if (stored === undefined) return;
       const block = blockView(verifiedEntries(stored));
@@ -119,7 +119,7 @@ export function ascendingRunSearcher(database: Database.Database, index: RunInde
   const blockAfter = database.prepare<number[], StoredBlock>(blockAfterSql(index));
   function* search(run: IndexRun, hash: number, after: number, before: number): Iterable<number> {
     let place = Math.max(-1, after - run.first);
-    for (let stored = blockUpTo.get(run.id, hash, place) ?? blockAfter.get(run.id, hash, place); stored; ) {
+    for (let stored = blockUpTo.get(run.id, hash, place) ?? blockAfter.get(run.id, hash, place); stored;) {
       const block = blockView(verifiedEntries(stored));
       for (let at = lastEntryUpTo(block, hash, place) + 1; at < block.byteLength / entryBytes; at++) {
         place = entryPlaceAt(block, at);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import Database from "better-sqlite3";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { apply, type Command, emptyMarket, latestRules, schema } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { quarterHourMs } from "../../../lib/iso-time.ts";
@@ -179,7 +179,7 @@ function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): Reve
 
 const noOpRevenueWriter: RevenueWriter = { add() {}, step() {}, isBehind: false };
 
-test("a revenue report equals a plain sum over all orders, despite clock jumps, restarts, state copies and version downgrades", () => {
+test("a revenue report equals a plain sum over all orders, despite clock jumps, restarts, state copies and version downgrades", async () => {
   const check = (seed: number, quartersPerJump: number, stored: number): void => {
     const random = seededRandom(seed + 1);
     const entries = randomEntries(seed, { entries: 70, quartersPerJump, linesMax: 3 });
@@ -233,7 +233,7 @@ test("a revenue report equals a plain sum over all orders, despite clock jumps, 
     database.close();
   };
   const jumps = fc.constantFrom(0, 3, 50, 3_000);
-  fc.assert(fc.property(fc.nat(2 ** 30), jumps, fc.constantFrom(1, 5, 40), check), {
+  await fc.assert(fc.property(fc.nat(2 ** 30), jumps, fc.constantFrom(1, 5, 40), check), {
     numRuns: process.env.BAZAAR_TEST_DEPTH === "full" ? 1_000 : 10,
   });
 });

@@ -57,7 +57,7 @@ function append<S extends Store>(store: S, entries: readonly RowChanges[]): S {
 
 async function readAllPages(reader: Reader, first: ChangesFilter): Promise<readonly ChangeRow[]> {
   const found: ChangeRow[] = [];
-  for (let filter = first; filter.after < filter.through; ) {
+  for (let filter = first; filter.after < filter.through;) {
     const { rows, next } = await reader.changes(filter);
     const bytes = new ByteReader(rows);
     for (let left = bytes.varint(); left > 0; left--) found.push(schema.changeRow.read(bytes));

@@ -132,7 +132,7 @@ export function changeRangeFinder(
   );
 
   function* ofPeriod(since: number, until: number, [after, through]: PositionRange): Iterable<PositionRange> {
-    for (let done = after; done < through; ) {
+    for (let done = after; done < through;) {
       const stretches = nextStretches.all(hourOf(since), hourOf(until - 1), done);
       if (stretches.length === 0) return;
       for (const { first, last } of stretches) {

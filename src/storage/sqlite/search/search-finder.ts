@@ -95,7 +95,7 @@ export function searchFinder(database: Database.Database): SearchFinder {
     withTexts = false,
   ): Iterable<OrderNumber> {
     yield* allOrders(undefined, Math.max(after, extent().nextOrder - 1), before);
-    for (let below = before; below > after + 1; ) {
+    for (let below = before; below > after + 1;) {
       const blocks = selectBlocks.all({ withTexts: Number(withTexts), below });
       const [next, first] = [blocks[0]?.next, blocks.at(-1)?.first];
       if (next === undefined || first === undefined) return;

@@ -57,7 +57,7 @@ export function changeSourcesReader(database: Database.Database) {
 
   /** Divides a range into ranges of a few rows, newest first. */
   function* stepsBackward([after, through]: PositionRange): Iterable<PositionRange> {
-    for (let high = through; high > after; ) {
+    for (let high = through; high > after;) {
       const lows = [orderStep.get(firstOrderAfter(high)), ...otherSteps.map((step) => step.get(high + 1))];
       // Damaged positions must not keep the range from shrinking.
       const low = Math.min(high - 1, Math.max(after, ...lows.map((each) => each ?? after)));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import Database from "better-sqlite3";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { bytes, flag, list, optional, record, signed, string, varint } from "../../../lib/codec.ts";
 import {
   cell,
@@ -105,10 +105,10 @@ test("reading a declared table throws if an integer column exceeds JavaScript's 
 });
 
 for (const sample of sampleTables) {
-  test(`after random inserts and removals, the table ${sample.name} returns the expected rows in ascending order of key`, (t) => {
+  test(`after random inserts and removals, the table ${sample.name} returns the expected rows in ascending order of key`, async (t) => {
     const database = openWithTable(t, sample);
     const writer = tableWriter(database, sample);
-    fc.assert(
+    await fc.assert(
       fc.property(someEdits(sample), (made) => {
         writer.clear();
         for (const edit of made) "put" in edit ? writer.put([edit.put]) : writer.remove([edit.remove]);

@@ -162,7 +162,7 @@ export function* readInRanges<Key extends string>(
     database,
     `SELECT * FROM ${from} WHERE ${key} > +? AND ${key} < +? ORDER BY ${key} LIMIT ${limit}`,
   );
-  for (let last = above; ; ) {
+  for (let last = above; ;) {
     const rows = statement.all(last, below) as Readonly<Record<Key, number>>[];
     yield* rows;
     const newest = rows.at(-1);

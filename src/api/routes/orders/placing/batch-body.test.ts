@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { byDepth } from "../../../../lib/depth.test-support.ts";
 import { readBatchBody } from "./batch-body.ts";
 
@@ -28,7 +28,7 @@ test("parsing a batch of orders in parts gives the same result as parsing it as 
     .map(([body, space]) => JSON.stringify(body, null, space));
   let right = 0;
   await fc.assert(
-    fc.asyncProperty(texts, fc.integer({ min: 1, max: 200 }), async (text, partBytes) => {
+    fc.property(texts, fc.integer({ min: 1, max: 200 }), async (text, partBytes) => {
       const batch = await parseBatch(text, noSplitting);
       if (typeof batch === "object" && batch !== null && "count" in batch) right++;
       assert.deepEqual(await parseBatch(text, partBytes), batch);

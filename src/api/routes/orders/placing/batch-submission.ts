@@ -74,7 +74,7 @@ export class BatchSubmission {
   async run(): Promise<void> {
     const { batchWindow } = this.#context;
     const { count } = this.#orders;
-    for (let from = 0; from < count; ) {
+    for (let from = 0; from < count;) {
       const { to, work } = this.#orders.partFrom(from, batchWindow.partWork);
       await batchWindow.reserve(work);
       if (this.#shouldGiveUp()) {

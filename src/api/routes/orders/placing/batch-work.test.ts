@@ -62,7 +62,7 @@ test("no part of a batch searches many waiting lists, wherever its costly orders
     const boxes = [...cheapOrders, ...Array.from({ length: 300 }, () => integerBetween(random, 0, 2))];
     const { orders, batch } = await estimate(shopWithLists(lists), boxes);
     assert.partialDeepStrictEqual(batch, { work: 5 * boxes.length, unfinishedWork: orders.work });
-    for (let from = 0; from < boxes.length; ) {
+    for (let from = 0; from < boxes.length;) {
       const { to } = orders.partFrom(from, partWork);
       const searched = boxes.slice(from, to - 1).reduce((sum, box) => sum + lists[box], 0);
       assert.ok(searched < 20 * partWork, `orders ${from} to ${to} search ${searched} of the lists ${lists}`);

@@ -36,7 +36,7 @@ export async function addStockCostEstimates(
   const hasKey = sentIdempotencyKey(http.request) !== undefined;
   let work = 0;
   let isRepeated = false;
-  for (let place = 0; place < orders.count; ) {
+  for (let place = 0; place < orders.count;) {
     const { to } = orders.partFrom(place, batchWindow.partWork);
     const added = await askLeader(
       context,
@@ -73,7 +73,7 @@ export async function addWaitingListCosts(
 ): Promise<void> {
   const { replicas, batchWindow } = context;
   if (!replicas.hasParts) return;
-  for (let place = 0; place < orders.count; ) {
+  for (let place = 0; place < orders.count;) {
     const { to } = orders.partFrom(place, batchWindow.partWork);
     const query = { kind: "waiting-list-work", orders: orders.bodies(place, to) } as const;
     const added = await askLeader(context, http, query, "stale", batch.deadlineMs);

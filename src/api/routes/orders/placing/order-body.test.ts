@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { Ajv2020 } from "ajv/dist/2020.js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { longTest } from "../../../../lib/depth.test-support.ts";
 import { createParser, isValidTime } from "../../../http/schemas/reader.test-support.ts";
 import { convertToJsonSchema } from "../../../openapi/json-schema.ts";
@@ -365,7 +365,7 @@ const withEmptyOptionsAsObject = (body: unknown): unknown =>
 
 longTest(
   "the JSON Schemas in the OpenAPI document accept exactly the request bodies that the server's validators accept",
-  () => {
+  async () => {
     const cases = [
       [orderBody, orderBodies, readOrderRequest],
       [batchBody, fc.record({ orders: fc.array(orderBodies, { maxLength: 2 }) }), readWholeBatch],
@@ -408,7 +408,7 @@ longTest(
         if (isAccepted) accepted++;
         assert.equal(matches(withEmptyOptionsAsObject(body)), isAccepted, JSON.stringify(result));
       });
-      fc.assert(property, { numRuns: 2_000 });
+      await fc.assert(property, { numRuns: 2_000 });
       assert.ok(accepted > 0, "some bodies were right");
     }
   },

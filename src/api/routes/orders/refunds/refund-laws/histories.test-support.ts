@@ -1,5 +1,5 @@
 /** Generates orders, and what staff then do to them. An action fits any order, so a history stays valid when it shrinks. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 export const prices = [8900, 1070, 333, 0] as const;
 

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "../../../../../../scripts/test-seed.ts";
 import { byDepth } from "../../../../../lib/depth.test-support.ts";
 import {
@@ -25,14 +25,14 @@ function law<Case>(
   check: (drawn: Case, reached: () => void) => Promise<void>,
 ): void {
   test(name, async () => {
-    const property = fc.asyncProperty(cases, async (drawn) => {
+    const property = fc.property(cases, async (drawn) => {
       let isReached = false;
       await check(drawn, () => {
         isReached = true;
       });
       fc.pre(isReached);
     });
-    await fc.assert(property, { seed: testSeed, numRuns: byDepth(1, 5, 200), includeErrorInReport: true });
+    await fc.assert(property, { seed: testSeed, numRuns: byDepth(1, 5, 200) });
   });
 }
 
