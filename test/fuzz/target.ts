@@ -68,14 +68,17 @@ export async function runCases<T>(
   const replayed = path === undefined ? {} : { path, numRuns: 1 };
   const lane = (_: unknown, number: number): Promise<fc.RunDetails<[T]>> =>
     new Promise((resolve, reject) => {
-      fc.assert(fc.property(given, run), {
-        seed: seed + number,
-        numRuns: Math.ceil(count / lanes),
-        // The default plugins would throw at a failure, instead of reporting its details.
-        noDefaultPlugins: true,
-        plugins: [fc.interruptAfterTimeLimit(ms), () => ({ onAllRunsComplete: resolve })],
-        ...replayed,
-      }).catch(reject);
+      fc.assert(
+        fc.property(given, (value) => run(value)),
+        {
+          seed: seed + number,
+          numRuns: Math.ceil(count / lanes),
+          // The default plugins would throw at a failure, instead of reporting its details.
+          noDefaultPlugins: true,
+          plugins: [fc.interruptAfterTimeLimit(ms), () => ({ onAllRunsComplete: resolve })],
+          ...replayed,
+        },
+      ).catch(reject);
     });
   const results = await Promise.all(Array.from({ length: path === undefined ? lanes : 1 }, lane));
   const failures = results.flatMap((result): FuzzFailure[] => {

@@ -25,7 +25,7 @@ test("the search for debts finds every reversal, and reads no other refund", (t)
     .flatMap((sql) => database.prepare<[], { detail: string }>(`EXPLAIN QUERY PLAN ${sql}`).all())
     .map(({ detail }) => detail);
   assert.deepEqual(reads.slice(0, 2), [
-    "SCAN refunds USING INDEX negative_refunds",
+    "SCAN refunds USING COVERING INDEX negative_refunds",
     "SEARCH order_events USING COVERING INDEX order_events_by_position (position=?)",
   ]);
 });

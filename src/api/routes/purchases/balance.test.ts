@@ -179,17 +179,25 @@ test("the debt and the money at the provider add up to what payout programs comp
     payment.map((paid) => `exchange 30, ${paid}`),
   );
   const ending = fc.constantFrom("refund 1", "cancel", "cancel cash", "exchange -20", "exchange -20 cash");
-  const property = fc.property(payment, fc.array(act, { maxLength: 5 }), ending, async (...steps) => {
-    const { balance, payments = [], providerBalanceMinor } = await play(steps.flat().join(", "));
-    const { owedBy, amountMinor = 0, providerRefundsMinor = 0 } = balance ?? assert.fail("no balance");
-    const received = payments.reduce((sum, one) => sum + (one.paid === "provider" ? one.amountMinor : 0), 0);
-    const debt = owedBy === "shop" ? -amountMinor : amountMinor;
-    assert.equal(debt + received - providerRefundsMinor, providerBalanceMinor);
-    assert.equal(
-      payments.reduce((sum, { unpaidMinor = 0 }) => sum + unpaidMinor, 0),
-      Math.max(0, debt),
-    );
-  });
+  const property = fc.property(
+    payment,
+    fc.array(act, { maxLength: 5 }),
+    ending,
+    async (first, acts, last) => {
+      const { balance, payments = [], providerBalanceMinor } = await play([first, ...acts, last].join(", "));
+      const { owedBy, amountMinor = 0, providerRefundsMinor = 0 } = balance ?? assert.fail("no balance");
+      const received = payments.reduce(
+        (sum, one) => sum + (one.paid === "provider" ? one.amountMinor : 0),
+        0,
+      );
+      const debt = owedBy === "shop" ? -amountMinor : amountMinor;
+      assert.equal(debt + received - providerRefundsMinor, providerBalanceMinor);
+      assert.equal(
+        payments.reduce((sum, { unpaidMinor = 0 }) => sum + unpaidMinor, 0),
+        Math.max(0, debt),
+      );
+    },
+  );
   await fc.assert(property, { seed: testSeed, numRuns: byDepth(15, 30, 1_000) });
 });
 
