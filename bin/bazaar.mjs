@@ -5,6 +5,7 @@
  */
 import "./require-node.mjs";
 import { existsSync } from "node:fs";
+// On an old Node, importing a name that it lacks would fail before the version check.
 import * as nodeModule from "node:module";
 
 /** A checkout runs the TypeScript sources; an installed package runs the compiled JavaScript, even if Yarn 1 has kept the sources. */

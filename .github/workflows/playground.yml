@@ -17,6 +17,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: npm ci
       - run: npm run bazaar -- playground --out site/index.html
       - uses: actions/upload-pages-artifact@v3

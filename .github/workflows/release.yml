@@ -18,6 +18,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: .ci/release "$GITHUB_REF_NAME" "$RUNNER_TEMP/release"
       - uses: actions/upload-artifact@v7
         with:

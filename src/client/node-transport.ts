@@ -15,8 +15,8 @@ import type { Attempt, AttemptOutcome, AttemptTimeouts, Transport } from "./tran
 const connectionAgeMsMax = 5_000;
 
 /**
- * Whether Node's own `node:http` can be used. It cannot in a browser, or in Node before 20.16 and 22.3. Cloudflare's
- * workerd, Bun and Deno have their own versions of it, whose events do not prove that a request was not sent.
+ * Whether Node's own `node:http` can be used. It cannot in a browser. Cloudflare's workerd, Bun and Deno have their
+ * own versions of it, whose events do not prove that a request was not sent.
  */
 export const hasNodeModules =
   typeof globalThis.process?.getBuiltinModule === "function" &&

@@ -28,7 +28,7 @@ async function withTemporaryDirectory(use: (directory: string) => Promise<unknow
 
 async function buildBaseImage(scratch: string): Promise<void> {
   const [system, packed] = [join(scratch, "system"), join(scratch, "system.tar")];
-  await runForOutput("debootstrap", ["--variant=minbase", "bookworm", system]);
+  await runForOutput("debootstrap", ["--variant=minbase", "--include=libatomic1", "bookworm", system]);
   await runForOutput("chroot", [system, "useradd", "--uid=1000", "--create-home", "node"]);
   await cp(process.execPath, join(system, "usr/local/bin/node"));
   await runForOutput("tar", ["--create", "--file", packed, "--exclude=*.deb", "--directory", system, "."]);

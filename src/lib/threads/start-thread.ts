@@ -2,11 +2,8 @@
  * Starts worker threads with plain JavaScript. In a source checkout, the calling thread strips the TypeScript types
  * first, so that the worker does not have to.
  *
- * Node strips types with WebAssembly, separately in each thread. The V8 of Node 24 could crash when such
- * threads start and end at the same time, because of a bug in the process-wide cache of WebAssembly wrappers. A replica
- * that had quarantined a damaged database crashed this way once in a few hundred starts. A thread that loads no
- * TypeScript does not use WebAssembly. As a further benefit, all threads run the same code, even if the files were
- * replaced since the first start.
+ * Node strips types with WebAssembly, separately in each thread, which is slow and takes memory. A thread that loads no
+ * TypeScript avoids that. Also, all threads run the same code, even if the files were replaced since the first start.
  */
 
 import { readFileSync } from "node:fs";

@@ -10,8 +10,9 @@ import { OTLPTraceExporter as ProtobufExporter } from "@opentelemetry/exporter-t
 import {
   defaultResource,
   detectResources,
-  envDetector,
+  resourceAttributesEnvDetector,
   resourceFromAttributes,
+  serviceNameEnvDetector,
 } from "@opentelemetry/resources";
 import { BatchSpanProcessor, type SpanExporter, TracerProvider } from "@opentelemetry/sdk-trace";
 import type { Tracing } from "../../../api/http/request/tracing.ts";
@@ -95,7 +96,7 @@ export function startTracing(
   const provider = new TracerProvider({
     resource: defaultResource()
       .merge(resourceFromAttributes(service))
-      .merge(detectResources({ detectors: [envDetector] })),
+      .merge(detectResources({ detectors: [resourceAttributesEnvDetector, serviceNameEnvDetector] })),
     sampler: readSampler(warn),
     spanLimits: {
       attributeCountLimit: attributeLimit("COUNT") ?? attributesMax,

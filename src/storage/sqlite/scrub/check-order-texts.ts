@@ -10,6 +10,16 @@ interface TextBlock {
   readonly texts: Buffer;
 }
 
+/** The alphabets in which a new version of Unicode may give a letter a lower case. Those before them are complete. */
+const growingAlphabets = /[\u{800}-\u{10ffff}]/gu;
+
+/** Whether `stored` is the index's line for `text`, as written by any Node, also by one with an older Unicode. */
+export function isStoredForm(stored: string, text: string): boolean {
+  // An erasure pads the line with spaces.
+  const expected = text.toLowerCase().padEnd(stored.length);
+  return stored.replace(growingAlphabets, (letter) => letter.toLowerCase()) === expected;
+}
+
 export const checkOrderTexts: Check = (database, bounds, pace) => {
   const select = database.prepare<[number], TextBlock>("SELECT * FROM order_texts WHERE first = +?");
   let nextOrder = 0;
@@ -19,15 +29,7 @@ export const checkOrderTexts: Check = (database, bounds, pace) => {
     let line = 0;
     for (const order of readRowsFrom(database, "orders", nextOrder, { ...bounds, nextOrder: next })) {
       if (order.number !== first + line || itemLines[line] !== orderItemIdsText(order)) return false;
-      const stored = textLines[line++];
-      // An erasure pads the line with spaces.
-      if (
-        stored !==
-        orderSearchText(order)
-          .toLowerCase()
-          .padEnd(stored?.length ?? 0)
-      )
-        return false;
+      if (!isStoredForm(textLines[line++] ?? "", orderSearchText(order))) return false;
     }
     nextOrder = next;
     return first + line === next && [itemLines, textLines].every(({ length }) => length === line + 1);
