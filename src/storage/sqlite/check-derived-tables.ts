@@ -3,6 +3,7 @@
  * *model* database in memory. So the check cannot disagree with the writers about what belongs there.
  */
 import Database from "better-sqlite3";
+import { writeZeroUnsigned } from "./file/unsigned-zero.ts";
 import { indexWriter } from "./indexes/index-writer.ts";
 import { type Check, checkInRanges } from "./scrub/check.ts";
 import { searchIndexCoverageReader } from "./search/search-tables.ts";
@@ -31,7 +32,7 @@ const derivedTables: readonly DerivedTable[] = [
 ];
 
 export const checkDerivedTables: Check = (database, bounds, pace) => {
-  const model = new Database(":memory:");
+  const model = writeZeroUnsigned(new Database(":memory:"));
   try {
     model.exec(allTablesSql);
     const { journal } = appendOnlyWriters(model, indexWriter(model));

@@ -17,6 +17,7 @@ import { keepIntegrityCheckComplete } from "../tables/edit-schema.ts";
 import { allTablesSql, applicationId, fileFormats, laterTablesSql } from "../tables/sql-schema.ts";
 import { readState } from "../tables/tables.ts";
 import { StoreDamage } from "./damage.ts";
+import { writeZeroUnsigned } from "./unsigned-zero.ts";
 
 /** The cluster and the replica that own the file. */
 export interface ReplicaIdentity {
@@ -48,7 +49,7 @@ const pageBytes = 4_096;
 export function openForWriting(options: DatabaseOptions): Database.Database {
   const { file, checkpointPages } = options;
   refuseNonSqliteFile(file);
-  return setUpOrClose(new Database(file, { timeout: 5_000 }), (database) => {
+  return setUpOrClose(writeZeroUnsigned(new Database(file, { timeout: 5_000 })), (database) => {
     // The header is checked before the first write, so that a file of another program is not changed.
     const empty = checkHeader(database, file);
     database.pragma("journal_mode = WAL");

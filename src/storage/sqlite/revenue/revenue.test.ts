@@ -18,6 +18,8 @@ import { findAllChanges } from "../../store/all-pages.test-support.ts";
 import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import { sampleKey } from "../../store/sample-entries.test-support.ts";
+import { checkDerivedTables } from "../check-derived-tables.ts";
+import { writeZeroUnsigned } from "../file/unsigned-zero.ts";
 import { indexWriter } from "../indexes/index-writer.ts";
 import { failsWith, Scratch } from "../scratch.test-support.ts";
 import { EntryGroup } from "../tables/entry-group.ts";
@@ -241,7 +243,10 @@ test("a revenue report equals a plain sum over all orders, despite clock jumps, 
 test("the revenue report's tax totals are correct even after an older Bazaar, which does not maintain them, has written to the database", async () => {
   const entries = randomEntries(1, { entries: 120, quartersPerJump: 3, linesMax: 3, hasTaxes: true });
   const bounds = [0, firstQuarter + 3, firstQuarter + 9, 2 * firstQuarter];
-  const [model, database] = [openMemoryStore(), new Database(":memory:").exec(allTablesSql)];
+  const [model, database] = [
+    openMemoryStore(),
+    writeZeroUnsigned(new Database(":memory:")).exec(allTablesSql),
+  ];
   const [write, report] = [
     groupWriter(database, indexWriter(database), noOpRevenueWriter),
     revenueQuery(database),
@@ -261,6 +266,11 @@ test("the revenue report's tax totals are correct even after an older Bazaar, wh
   }
   assert.equal(report(bounds)?.taxes?.length, 3);
   assert.ok(database.prepare("SELECT 1 FROM refunds WHERE refund_minor < 0").get());
+  // The history reverses a refund of nothing, which the scrub must be able to recompute too.
+  assert.equal(
+    checkDerivedTables(database, present(entries.at(-1), "an entry").counters, () => {}),
+    undefined,
+  );
   assert.ok(
     entries.some(({ journal }) => journal.some((row) => row.entries.some((each) => "freed" in each))),
   );
