@@ -1,6 +1,7 @@
 /** Tests that Yarn 1 and pnpm can install the client from its tarball, and the server from a git URL or in a checkout. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { stringify } from "yaml";
 import { root } from "../processes/terminal.test-support.ts";
 import { clientPackage, createProjectWith, installTimeoutMs, writeFiles } from "./project.ts";
 
@@ -27,7 +28,7 @@ for (const [manager, version] of Object.entries(versions))
     const allowBuilds = { [`bazaar@${url}`]: true, "better-sqlite3": false };
     writeFiles(project, {
       "shop.mjs": shopProgramSource,
-      "pnpm-workspace.yaml": JSON.stringify({ allowBuilds }),
+      "pnpm-workspace.yaml": stringify({ allowBuilds }),
     });
     const settings = `cd '${tools.directory}'; export PATH="$PWD/node_modules/.bin:$PATH" XDG_CACHE_HOME="$PWD" XDG_DATA_HOME="$PWD" \
       YARN_REGISTRY=$(npm config get registry) YARN_DISABLE_SELF_UPDATE_CHECK=true; cd -`;
