@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
-import type { Page } from "playwright-core";
+import type { Page, Response } from "playwright-core";
 import type { Market } from "../../../lab/harness/market.ts";
 import { testSeed } from "../../../scripts/test-seed.ts";
 import { byDepth } from "../../../src/lib/depth.test-support.ts";
@@ -129,8 +129,10 @@ async function importInOffice(page: Page, url: string, attempt: Attempt): Promis
       open.delete(truth);
     }
   await attempt.meanwhile?.();
-  if ((await button.count()) > 0)
-    await Promise.all([page.waitForResponse(/preview=|dryRun=false/), button.click()]);
+  // After a refusal with problems, the page asks for a new preview. Until its reply, the market takes no other import.
+  const isLastReply = async (reply: Response): Promise<boolean> =>
+    /\/import\?/.test(reply.url()) && (reply.ok() || !(await reply.json()).error.problems?.length);
+  if ((await button.count()) > 0) await Promise.all([page.waitForResponse(isLastReply), button.click()]);
 }
 
 test("the office gets what the file's author meant, or changes nothing", {
