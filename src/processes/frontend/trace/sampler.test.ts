@@ -22,7 +22,8 @@ for (const [name, argument, sampled, warningCount] of [
   ["xray", "", [true, true, false], 1],
 ] as const)
   test(`OTEL_TRACES_SAMPLER=${name} with OTEL_TRACES_SAMPLER_ARG=${argument} samples as OpenTelemetry specifies`, () => {
-    Object.assign(process.env, { OTEL_TRACES_SAMPLER: name, OTEL_TRACES_SAMPLER_ARG: argument });
+    process.env.OTEL_TRACES_SAMPLER = name;
+    process.env.OTEL_TRACES_SAMPLER_ARG = argument;
     const warnings: string[] = [];
     const tracer = new TracerProvider({ sampler: readSampler((text) => warnings.push(text)) }).getTracer("");
     const recorded = parents.map((parent) => tracer.startSpan("", {}, parent).isRecording());

@@ -17,6 +17,7 @@ const growingAlphabets = /[\u{800}-\u{10ffff}]/gu;
 export function isStoredForm(stored: string, text: string): boolean {
   // An erasure pads the line with spaces.
   const expected = text.toLowerCase().padEnd(stored.length);
+  if (stored === expected) return true;
   return stored.replace(growingAlphabets, (letter) => letter.toLowerCase()) === expected;
 }
 
