@@ -26,22 +26,32 @@ import {
   waitForReplicaMessage,
 } from "../recovery.test-support.ts";
 
-const smallDiskMebibytes = 8;
+/**
+ * The size of the disk whenever it is not filled. It must be far above what a test stores, because the replicas write
+ * their waiting rows as soon as space is freed, and would fill a tight disk again.
+ */
+const diskMebibytes = 128;
 const concurrentOrders = 10;
 /** How many rounds of orders are placed between two checks of whether the disk is full. */
 const roundsPerDiskCheck = 10;
 
-/** Mounts a small file system, which is unmounted after the test's market has stopped. */
-function mountSmallDisk(t: TestContext): ResizableDisk {
-  const disk = new ResizableDisk(smallDiskMebibytes);
+/** Mounts a file system, which is unmounted after the test's market has stopped. */
+function mountDisk(t: TestContext): ResizableDisk {
+  const disk = new ResizableDisk(diskMebibytes);
   registerCleanup(t, () => disk.unmount());
   return disk;
 }
 
-async function waitForDiskFullReport(market: Market, name: string): Promise<void> {
-  await eventually(`${name} to report a full disk`, async () => (await market.process(name)).diskFull);
-  assert.match((await market.run("status")).stdout, new RegExp(`^${name}: the disk is full`, "m"));
+/**
+ * Waits until `status` and `up` report a full disk for a replica whose name matches the pattern `names`, and returns
+ * that name. On a shared disk, a replica may get space again from another one that compacts its log.
+ */
+async function waitForDiskFullReport(market: Market, names: string): Promise<string> {
+  const line = new RegExp(`^(${names}): the disk is full`, "m");
+  const reported = async () => line.exec((await market.run("status")).stdout)?.[1];
+  const name = await eventually(`${names} to report a full disk`, reported);
   await waitForReplicaMessage(market, name, /its disk is full/);
+  return name;
 }
 
 async function waitForFreeSpaceReport(market: Market, name: string): Promise<void> {
@@ -61,7 +71,7 @@ if (isFullDepth) {
   test("a follower with a full disk reports it while orders continue, and catches up when space is freed", {
     skip: whyCannotMount,
   }, async (t) => {
-    const disk = mountSmallDisk(t);
+    const disk = mountDisk(t);
     const { market, ledger } = await startRecoveryFixture(t, shortLogOptions);
     await ledger.placeOrders(100);
     const victim = present((await market.followers())[0], "a follower");
@@ -97,30 +107,27 @@ if (isFullDepth) {
   });
 }
 
-const fullReplica = async (market: Market, except?: string): Promise<string | undefined> =>
-  (await market.processes("order")).find(({ name, diskFull }) => diskFull && name !== except)?.name;
-
 /** Places orders until the disk that all replicas share is full, and every order is refused. */
 async function orderUntilRefused(market: Market, ledger: Ledger, disk: ResizableDisk): Promise<void> {
   const together = (): Promise<readonly Answer[]> =>
     Promise.all(Array.from({ length: concurrentOrders }, () => ledger.tryOneOrder({ wide: true })));
-  const fillUp = async (): Promise<string | undefined> => {
+  const fillUp = async (): Promise<boolean> => {
     for (let round = 0; round < roundsPerDiskCheck; round++) await together();
-    return await fullReplica(market);
+    return (await market.processes("order")).some(({ diskFull }) => diskFull);
   };
-  const first = await eventually("the disk to be full", fillUp, 60_000);
-  await waitForDiskFullReport(market, first);
+  await eventually("the disk to be full", fillUp, 60_000);
   // Take the remaining space too. Orders that are in flight at that moment may have an unknown outcome, but later ones
   // must be refused with 503.
   disk.fill(0);
   const areRefused = async () => (await together()).every(({ status }) => status === 503);
   await eventually("every order to be refused", areRefused, 60_000);
+  await waitForDiskFullReport(market, "order-.");
 }
 
 test("when the disk shared by all replicas is full, orders are refused and reads continue, and orders resume once space is freed", {
   skip: whyCannotMount,
 }, async (t) => {
-  const disk = mountSmallDisk(t);
+  const disk = mountDisk(t);
   const { market, ledger } = await startRecoveryFixture(t, { logSegment: 0.25, parent: disk.path });
   // Leave too little space for any replica's next log segment. If only two got theirs, they would continue without the
   // third, which could then not help a new leader to commit.
@@ -139,8 +146,7 @@ test("when the disk shared by all replicas is full, orders are refused and reads
   for (const { name, restarts } of (await market.status()).processes) {
     assert.equal(restarts, name === leader ? 1 : 0, name);
   }
-  const other = await eventually("another one with a full disk", () => fullReplica(market, leader));
-  await waitForDiskFullReport(market, other);
+  const other = await waitForDiskFullReport(market, `(?!${leader})order-.`);
 
   disk.free();
   await waitForFreeSpaceReport(market, other);
@@ -153,10 +159,10 @@ test("when the disk shared by all replicas is full, orders are refused and reads
 test("if the leader dies after the replicas have filled their disk unevenly, nothing is lost, and reads and orders resume once space is freed", {
   skip: whyCannotMount,
 }, async (t) => {
-  const disk = mountSmallDisk(t);
+  const disk = mountDisk(t);
   const { market, ledger } = await startRecoveryFixture(t, { ...shortLogOptions, parent: disk.path });
   // The replicas compete for the last log segments. If one falls behind, no majority can commit without the leader.
-  disk.fill((smallDiskMebibytes * 1024 * 1024) / 2);
+  disk.fill(4 * 1024 * 1024);
   await orderUntilRefused(market, ledger, disk);
   const leader = await market.leader();
   const { term } = await market.status();
