@@ -24,7 +24,7 @@ test("on an older Node, the command and the build say which Node to install, and
   for (const program of ["bin/bazaar.mjs", "scripts/prepare.mjs"])
     assert.match(
       await terminal.run(`${node} '${root}${program}' up 2>&1; echo $?; ls`),
-      /^bazaar needs Node 26 or newer; this is 24\.24\.0 .*\nInstall Node 26 .*\n2\npreload.cjs\n$/,
+      /^bazaar needs Node 26 or newer; this is 24\.24\.0 .*\nInstall Node 26 .*\n.*`bazaar down`.*\n2\npreload.cjs\n$/,
     );
 });
 
