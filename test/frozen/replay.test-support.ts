@@ -77,6 +77,9 @@ export async function replay(entries: readonly Uint8Array[]): Promise<ReplaySumm
   try {
     const identity = { cluster: "frozen", replica: replicaId(1) };
     const { store } = await openSqliteStore({ dir: directory, identity, create: true, onFatal: assert.fail });
+    // After a failure, the threads of an open store would keep the test's process alive.
+    await using opened = new AsyncDisposableStack();
+    opened.defer(() => store.close());
     const [market, known] = [emptyMarket(), new StoredRowCache(schema)];
     const stateHashes: string[] = [];
     const replies: Uint8Array[] = [];
@@ -101,7 +104,7 @@ export async function replay(entries: readonly Uint8Array[]): Promise<ReplaySumm
       changes.push(page.rows);
       after = page.next;
     }
-    await store.close();
+    await opened.disposeAsync();
     const encodings = { replies: digest(replies), states: digest(states), changes: digest(changes) };
     return { stateHashes, digests: { ...encodings, ...tableDigests(join(directory, "orders.sqlite")) } };
   } finally {
