@@ -58,6 +58,16 @@ export const failureEventKinds: ReadonlySet<string> = new Set([
   "disk-full",
 ]);
 
+/** The kinds of events that can end a failure. A `link-slowed` event does if it has neither delay nor loss. */
+export const failureEndKinds: ReadonlySet<string> = new Set([
+  "process-ready",
+  "process-resumed",
+  "leader-seen",
+  "links-healed",
+  "link-slowed",
+  "disk-freed",
+]);
+
 /** The indexes of the events that are failures. A kill and the resulting exit count as one failure. */
 export function failureEventIndexes(events: readonly RecordedEvent[]): readonly number[] {
   const killed = new Set<string>();

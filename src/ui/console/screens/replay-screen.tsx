@@ -1,15 +1,16 @@
 /** Replays a market's history, with the same cluster diagram as the live view. */
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { ObservedCluster } from "../../../health/observed-cluster.ts";
 import { chartMarks } from "../../model/chart.ts";
 import { judgeCluster } from "../../model/judge-cluster.ts";
 import {
   clusterAfterEvents,
+  failureEndKinds,
   failureEventIndexes,
   orderRates,
   type Recording,
 } from "../../model/recording.ts";
+import type { ViewState } from "../../model/view-state.ts";
 import { formatInteger, formatRate, formatTimeOfDay, plural } from "../../shared/format.ts";
 import { useAsyncData } from "../../shared/market-data.ts";
 import {
@@ -29,8 +30,17 @@ const shownEventsMax = 60;
 
 const formatDate = (at: number): string => new Date(at).toLocaleDateString("en", { dateStyle: "medium" });
 
-const stateSummary = (cluster: ObservedCluster): string =>
-  JSON.stringify([cluster.leader, judgeCluster(cluster).problems.map(({ title }) => title)]);
+/**
+ * Changes whenever the market's state does. It includes the end of the last failure, because a short failure can fall
+ * between two statuses, and the logs may have been read during it.
+ */
+const stateSummary = ({ ended, cluster, events }: ViewState): string =>
+  ended
+    ? "ended"
+    : JSON.stringify([
+        cluster && [cluster.leader, judgeCluster(cluster).problems.map(({ title }) => title)],
+        events.findLast(({ kind }) => failureEndKinds.has(kind))?.at,
+      ]);
 
 /** Charts the order rate over the whole recording, and marks the selected time. */
 function OrderRateChart(props: {
@@ -71,7 +81,7 @@ export function Replay(
   const [chosen, setCount] = useState<number>();
   const count = chosen ?? events.length;
   const isPresent = count >= events.length;
-  const liveState = state.ended ? "ended" : state.cluster && stateSummary(state.cluster);
+  const liveState = stateSummary(state);
   const shownState = useRef(liveState);
   useEffect(() => {
     if (!isPresent || shownState.current === liveState) return;
