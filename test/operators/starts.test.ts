@@ -354,6 +354,18 @@ test("`up` still honours an operator's decision, recorded by Bazaar 0.4, to star
   assert.equal(await up(created), "started", "a shop that was knowingly created beside another stays clear");
 });
 
+test("restoring one of two shops that have run beside each other loses none of the other's orders", async (t) => {
+  const { world, market, folder, up } = await setUpArchivedMarket(t);
+  const second = await world.recover(world.addEmptyDirectory(), withoutRestore, ["sold", "archive"]);
+  await world.run(market, ["sold", "archive"]);
+  await world.recover(world.addEmptyDirectory(), (choices) => {
+    const choice = choices.find(({ source }) => source === folder.path);
+    assert.partialDeepStrictEqual(choice, { keeps: { orders: 2 }, loses: { orders: 0, isExact: true } });
+    return choice;
+  });
+  assert.equal(await up(second), "started");
+});
+
 test("`up` and `recover` agree about a fork that both sides crashed too early to record", async (t) => {
   const { world, market, folder, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "sold", "archive"], [], async () => {

@@ -89,13 +89,16 @@ function prepareWriteLoss(data: string, steps: readonly Step[]): (() => void) | 
   };
 }
 
+const areSeparateShops = (a: Pick<RestoreSource, "shop">, b: Pick<RestoreSource, "shop">): boolean =>
+  a.shop.has(b.shop) || b.shop.has(a.shop);
+
 /** The folder's events that the market must have. A history that it has given up may go on selling. */
 function unexcusedEvents(
   { excused, shop }: DataDirectory,
   folder: ArchiveFolder,
   lacks: (fact: RealWorldEvent) => boolean,
 ): readonly RealWorldEvent[] {
-  if (excused.has(folder) || shop.has(folder.shop) || folder.shop.has(shop)) return [];
+  if (excused.has(folder) || areSeparateShops({ shop }, folder)) return [];
   const isGivenUp = (facts: readonly RealWorldEvent[]): boolean =>
     folder.excused === excused && facts.some((fact) => excused.has(fact) && lacks(fact));
   return folder.histories
@@ -308,7 +311,7 @@ export class OperatorWorld {
         ? refused
         : this.#addDirectory("recovered", { excused: new Set(excused), shop }, new Map(), path);
     const after = await this.#soldSeats(directory);
-    this.#assertCounted(choice, refused, before, after, excused);
+    this.#assertCounted(choice, refused, before, after, { excused, shop });
     const dropped = this.#assertListed(choice, directory, before, after);
     const own = containsCluster(directory.path) && readMarketOrigin(directory.path).cluster;
     for (const folder of this.folders.filter(({ isHidden }) => !isHidden)) {
@@ -364,15 +367,18 @@ export class OperatorWorld {
     }
   }
 
-  /** Orders that were given up earlier count again if that decision was not archived. Without such orders, the two bounds are equal. */
+  /**
+   * Orders that the chosen market gave up earlier, or that are a separate shop's, count again if that decision was not
+   * archived. Without such orders, the two bounds are equal.
+   */
   #assertCounted(
     { keeps, loses }: Choice,
     refused: DataDirectory,
     before: ReadonlySet<string>,
     after: ReadonlySet<string>,
-    excusedByChosen: RestoreSource["excused"],
+    chosen: Omit<RestoreSource, "path">,
   ): void {
-    const givenUp = [...excusedByChosen]
+    const givenUp = [...chosen.excused]
       .flatMap((each) => ("facts" in each ? each.facts : each))
       .map(({ seat }) => seat);
     const countLost = (
@@ -384,7 +390,9 @@ export class OperatorWorld {
       return new Set(seats.filter((seat) => !after.has(seat) && !except.includes(seat))).size;
     };
     const least = countLost(givenUp, (folder) =>
-      unexcusedEvents(refused, folder, ({ seat, action }) => action !== "sold" || !before.has(seat)),
+      areSeparateShops(chosen, folder)
+        ? []
+        : unexcusedEvents(refused, folder, ({ seat, action }) => action !== "sold" || !before.has(seat)),
     );
     const most = countLost([], ({ facts }) => facts);
     assert.equal(keeps.orders, after.size, "the kept orders");
