@@ -29,12 +29,23 @@ const allSteps: readonly Step[] = [
 const pick = <T>(random: Random, from: readonly T[]): T | undefined =>
   from[Math.floor(random() * from.length)];
 
-/** Without `mayHaveServed`, every other history is taken for a test copy. */
-const pickChoice = (random: Random, choices: readonly Choice[], mayHaveServed: boolean): Choice | undefined =>
-  pick(
-    random,
-    choices.filter(({ served }) => mayHaveServed || served === undefined),
-  );
+/**
+ * `recover` lists choices of one kind by the random ids of their histories. They are sorted by age here, so that a seed
+ * always picks the same one. Unless the world `sellsAfterChoices`, every other history is taken for a test copy.
+ */
+function pickChoice(world: OperatorWorld, random: Random, all: readonly Choice[]): Choice | undefined {
+  const choices = all.filter(({ served }) => world.sellsAfterChoices || served === undefined);
+  const age = (location = ""): number => world.folders.findIndex(({ path }) => location.startsWith(path));
+  const kind = ({ action, served }: Choice): number =>
+    choices.findIndex((each) => each.action === action && !each.served === !served);
+  const byAge = (a: Choice, b: Choice): number =>
+    kind(a) - kind(b) ||
+    age(a.source) - age(b.source) ||
+    age(a.served) - age(b.served) ||
+    a.keeps.orders - b.keeps.orders ||
+    a.keeps.others - b.keeps.others;
+  return pick(random, choices.toSorted(byAge));
+}
 
 function randomSteps(random: Random): readonly Step[] {
   const steps = Array.from({ length: integerBetween(random, 0, 4) }, () => pick(random, allSteps) ?? "idle");
@@ -136,6 +147,6 @@ async function startOrHandleRefusal(
   const refusal = await world.run(directory, steps);
   if (refusal === undefined) return directory;
   return random() < 0.8
-    ? await world.recover(directory, (choices) => pickChoice(random, choices, world.sellsAfterChoices), steps)
+    ? await world.recover(directory, (choices) => pickChoice(world, random, choices), steps)
     : undefined;
 }
