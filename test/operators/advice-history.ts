@@ -194,6 +194,8 @@ const faults: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
     await shop.follow(await shop.finding("The disk of this host is running out of space"));
   },
   async "the archive's disk is full"(shop) {
+    // During a write, `fill` may leave enough space for the next order.
+    await shop.untilArchived();
     shop.disks.archive.fill(0);
     await shop.sell();
     await shop.follow(await shop.finding("The archive is not written"));

@@ -42,6 +42,11 @@ interface OrderAnswer {
   readonly error?: { readonly code: number };
 }
 
+interface VerifyOptions {
+  /** Unless this is set, only the newest 1,000 orders are checked. */
+  readonly all?: boolean;
+}
+
 export class Ledger {
   readonly #market: Market;
   /** The acknowledged orders by order number, with the fields that the market returned. */
@@ -98,14 +103,20 @@ export class Ledger {
     return answer;
   }
 
-  /**
-   * Retries the orders with an unknown outcome. Then asserts that the market has every acknowledged order unchanged,
-   * and no other orders. Unless `all` is set, only the newest 1,000 orders are checked.
-   */
-  async verify({ all = isFullDepth }: { readonly all?: boolean } = {}): Promise<void> {
+  /** Retries the orders with an unknown outcome, and then asserts that the market has exactly the acknowledged orders. */
+  async verify(options: VerifyOptions = {}): Promise<void> {
     for (const [key, order] of this.#ordersWithUnknownOutcome)
       this.#recordAcknowledged((await this.#sendUntilAnswered("/orders", order, key)) as OrderFields);
     this.#ordersWithUnknownOutcome.clear();
+    await this.verifyWithoutRetries(options);
+  }
+
+  /**
+   * Asserts that the market has every acknowledged order unchanged, and no more others than have an unknown outcome.
+   * It only reads, so it works while orders are refused.
+   */
+  async verifyWithoutRetries({ all = isFullDepth }: VerifyOptions = {}): Promise<void> {
+    const unacknowledged: unknown[] = [];
     let found = 0;
     let lowest = Number.POSITIVE_INFINITY;
     for (let before = ""; all || found < newestOrdersChecked; before = `&before=${lowest}`) {
@@ -113,7 +124,9 @@ export class Ledger {
       assert.equal(status, 200, body);
       const page = (JSON.parse(body) as { data: readonly OrderFields[] }).data;
       for (const { number, order_number: _, ...facts } of page) {
-        assert.deepEqual(facts, this.#acknowledgedOrders.get(Number(number)), `order ${String(number)}`);
+        const acknowledged = this.#acknowledgedOrders.get(Number(number));
+        if (acknowledged === undefined) unacknowledged.push(number);
+        else assert.deepEqual(facts, acknowledged, `order ${String(number)}`);
         lowest = Number(number);
       }
       found += page.length;
@@ -123,7 +136,11 @@ export class Ledger {
       }
     }
     const expected = [...this.#acknowledgedOrders.keys()].filter((number) => number >= lowest);
-    assert.equal(found, expected.length, "acknowledged orders are missing");
+    assert.equal(found - unacknowledged.length, expected.length, "acknowledged orders are missing");
+    assert.ok(
+      unacknowledged.length <= this.#ordersWithUnknownOutcome.size,
+      `the orders ${unacknowledged.join(", ")} were never acknowledged`,
+    );
   }
 
   /** Retries a request with the same idempotency key while it gets 503 or 504. Returns the `data` of the reply. */

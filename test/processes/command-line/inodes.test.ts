@@ -8,7 +8,7 @@ import { eventually } from "../../../lab/harness/wait.ts";
 import { ResizableDisk, whyCannotMount } from "../../../lab/torture/resizable-disk.ts";
 import { registerCleanup, startMarket } from "../market.test-support.ts";
 
-const inodes = 500;
+const inodesMax = 500;
 
 test("`doctor`, `status` and the metrics report a disk without free inodes", {
   skip: whyCannotMount,
@@ -20,9 +20,9 @@ test("`doctor`, `status` and the metrics report a disk without free inodes", {
   assert.doesNotMatch((await market.run("doctor")).stdout, /running out of space/);
 
   // `mount` refuses a limit below the number of files, which the market changes. So set a higher one, and use it up.
-  execFileSync("mount", ["-o", `remount,nr_inodes=${inodes}`, disk.path]);
+  execFileSync("mount", ["-o", `remount,nr_inodes=${inodesMax}`, disk.path]);
   assert.throws(() => {
-    for (let file = 0; file < inodes; file++) writeFileSync(join(disk.path, `filler-${file}`), "");
+    for (let file = 0; file < inodesMax; file++) writeFileSync(join(disk.path, `filler-${file}`), "");
   }, /ENOSPC/);
   const metrics = async (): Promise<string> => (await fetch(`${market.url}/metrics`)).text();
   await eventually("the metric", async () => /^bazaar_disk_free_inodes\S* \d$/m.test(await metrics()));

@@ -28,7 +28,7 @@ import {
 
 /**
  * The size of the disk whenever it is not filled. It must be far above what a test stores, because the replicas write
- * their waiting rows as soon as space is freed, and would fill a tight disk again.
+ * their buffered rows as soon as space is freed, and would fill a tight disk again.
  */
 const diskMebibytes = 128;
 const concurrentOrders = 10;
@@ -42,14 +42,16 @@ function mountDisk(t: TestContext): ResizableDisk {
   return disk;
 }
 
-/**
- * Waits until `status` and `up` report a full disk for a replica whose name matches the pattern `names`, and returns
- * that name. On a shared disk, a replica may get space again from another one that compacts its log.
- */
-async function waitForDiskFullReport(market: Market, names: string): Promise<string> {
-  const line = new RegExp(`^(${names}): the disk is full`, "m");
-  const reported = async () => line.exec((await market.run("status")).stdout)?.[1];
-  const name = await eventually(`${names} to report a full disk`, reported);
+/** The replicas for which `bazaar status` prints that their disk is full. */
+async function replicasReportedFull(market: Market): Promise<readonly string[]> {
+  const { stdout } = await market.run("status");
+  return stdout.match(/^\S+(?=: the disk is full)/gm) ?? [];
+}
+
+/** Waits until `status` reports a full disk for a replica that `isWanted`, and `up` has printed it. Returns its name. */
+async function waitForDiskFullReport(market: Market, isWanted: (name: string) => boolean): Promise<string> {
+  const reported = async () => (await replicasReportedFull(market)).find(isWanted);
+  const name = await eventually("a replica to report a full disk", reported);
   await waitForReplicaMessage(market, name, /its disk is full/);
   return name;
 }
@@ -63,7 +65,7 @@ async function waitForFreeSpaceReport(market: Market, name: string): Promise<voi
 async function assertReadsWork(market: Market, ledger: Ledger): Promise<void> {
   const isAnswered = async () => (await call(`${market.url}/stocks/FishCo`)).status === 200;
   await eventually("a read to be answered", isAnswered);
-  await ledger.verify();
+  await ledger.verifyWithoutRetries();
 }
 
 // Run this test only at full depth, because `bazaar torture` also covers followers with full disks.
@@ -87,7 +89,7 @@ if (isFullDepth) {
       await ledger.placeOrders(20, { wide: true });
       return (await market.process(victim)).diskFull;
     });
-    await waitForDiskFullReport(market, victim);
+    await waitForDiskFullReport(market, (name) => name === victim);
     await ledger.placeOrders(500);
     assert.equal((await market.process(victim)).life, "ready");
 
@@ -116,12 +118,14 @@ async function orderUntilRefused(market: Market, ledger: Ledger, disk: Resizable
     return (await market.processes("order")).some(({ diskFull }) => diskFull);
   };
   await eventually("the disk to be full", fillUp, 60_000);
-  // Take the remaining space too. Orders that are in flight at that moment may have an unknown outcome, but later ones
-  // must be refused with 503.
-  disk.fill(0);
-  const areRefused = async () => (await together()).every(({ status }) => status === 503);
-  await eventually("every order to be refused", areRefused, 60_000);
-  await waitForDiskFullReport(market, "order-.");
+  // Take the remaining space too, and again in each attempt, because a replica that compacts its log frees some.
+  const refusingReplica = async (): Promise<string | undefined> => {
+    disk.fill(0);
+    const areRefused = (await together()).every(({ status }) => status === 503);
+    return areRefused ? (await replicasReportedFull(market))[0] : undefined;
+  };
+  const name = await eventually("every order to be refused because of a full disk", refusingReplica, 60_000);
+  await waitForReplicaMessage(market, name, /its disk is full/);
 }
 
 test("when the disk shared by all replicas is full, orders are refused and reads continue, and orders resume once space is freed", {
@@ -146,7 +150,7 @@ test("when the disk shared by all replicas is full, orders are refused and reads
   for (const { name, restarts } of (await market.status()).processes) {
     assert.equal(restarts, name === leader ? 1 : 0, name);
   }
-  const other = await waitForDiskFullReport(market, `(?!${leader})order-.`);
+  const other = await waitForDiskFullReport(market, (name) => name !== leader);
 
   disk.free();
   await waitForFreeSpaceReport(market, other);
