@@ -4,7 +4,7 @@ if (Number.parseInt(process.versions.node, 10) < neededMajor) {
   process.stderr.write(
     `bazaar needs Node ${neededMajor} or newer; this is ${process.versions.node} (${process.execPath}).\n` +
       `Install Node ${neededMajor} (https://nodejs.org), and put it first in PATH.\n` +
-      "A running market keeps the Node that started it, so stop it with `bazaar down`, and start it again.\n",
+      "If a running market printed this, it still uses the old Node. Run `bazaar down`, and start it again.\n",
   );
   process.exit(2);
 }
