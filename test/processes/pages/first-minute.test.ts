@@ -177,13 +177,14 @@ test("a newcomer looks up, buys, kills the leader and finds the order, by keyboa
     await market.ask({ verb: "heal" });
   });
 
-  await t.test("Replay shows the end of a pause that no status has shown", async () => {
-    await open("Replay");
+  await t.test("Replay shows the end of a pause that no status has shown", async (part) => {
+    part.after(() => page.reload());
     // From here on the page gets no status, as if the pause fell between two.
     await page.evaluate(() => {
       const { parse } = JSON;
       JSON.parse = (text) => (parse(text)?.kind === "status" ? { kind: "orders", orders: [] } : parse(text));
     });
+    await open("Replay");
     await market.ask({ verb: "pause", name: "catalog-2" });
     await eventually("the logs to have the pause", async () => {
       await Promise.all([page.waitForResponse("**/api/recording"), click("Read the logs again")]);
@@ -191,7 +192,6 @@ test("a newcomer looks up, buys, kills the leader and finds the order, by keyboa
     });
     await market.ask({ verb: "resume", name: "catalog-2" });
     await page.getByRole("row", { name: /^catalog-2 ready/ }).waitFor();
-    await page.reload();
   });
 
   await t.test("lesson 1 runs three times in a row, and judges each run by its own order", async () => {

@@ -72,17 +72,22 @@ function OrderRateChart(props: {
   );
 }
 
-/** While the present is shown, `reload` is called whenever the market's state changes. */
-export function Replay(
-  props: ScreenProps & { readonly recording: Recording; readonly reload?: () => void },
-): JSX.Element {
-  const { state, actions, recording, reload } = props;
+interface ReplayProps extends ScreenProps {
+  readonly recording: Recording;
+  /** While the present is shown, this is called whenever the market's state changes. */
+  readonly reload?: () => void;
+  /** The market's state when the first recording was requested. It may have changed before the reply came. */
+  readonly firstState?: ViewState;
+}
+
+export function Replay(props: ReplayProps): JSX.Element {
+  const { state, actions, recording, reload, firstState = state } = props;
   const { events } = recording;
   const [chosen, setCount] = useState<number>();
   const count = chosen ?? events.length;
   const isPresent = count >= events.length;
   const liveState = stateSummary(state);
-  const shownState = useRef(liveState);
+  const shownState = useRef(stateSummary(firstState));
   useEffect(() => {
     if (!isPresent || shownState.current === liveState) return;
     shownState.current = liveState;
@@ -155,6 +160,7 @@ export function Replay(
 
 export function ReplayScreen(props: ScreenProps): JSX.Element {
   const { actions } = props;
+  const [firstState] = useState(props.state);
   const { data, failure, reload } = useAsyncData(
     "recording",
     async () => (await actions.ask("recording")) as Recording,
@@ -180,7 +186,7 @@ export function ReplayScreen(props: ScreenProps): JSX.Element {
           .
         </span>
       </div>
-      <Replay {...props} recording={data} reload={reload} />
+      <Replay {...props} recording={data} reload={reload} firstState={firstState} />
     </div>
   );
 }
