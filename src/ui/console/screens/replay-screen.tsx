@@ -76,18 +76,18 @@ interface ReplayProps extends ScreenProps {
   readonly recording: Recording;
   /** While the present is shown, this is called whenever the market's state changes. */
   readonly reload?: () => void;
-  /** The market's state when the first recording was requested. It may have changed before the reply came. */
-  readonly firstState?: ViewState;
+  /** The `stateSummary` from when the first recording was requested. It may have changed before the reply came. */
+  readonly firstSummary?: string;
 }
 
 export function Replay(props: ReplayProps): JSX.Element {
-  const { state, actions, recording, reload, firstState = state } = props;
+  const { state, actions, recording, reload, firstSummary } = props;
   const { events } = recording;
   const [chosen, setCount] = useState<number>();
   const count = chosen ?? events.length;
   const isPresent = count >= events.length;
   const liveState = stateSummary(state);
-  const shownState = useRef(stateSummary(firstState));
+  const shownState = useRef(firstSummary ?? liveState);
   useEffect(() => {
     if (!isPresent || shownState.current === liveState) return;
     shownState.current = liveState;
@@ -160,7 +160,7 @@ export function Replay(props: ReplayProps): JSX.Element {
 
 export function ReplayScreen(props: ScreenProps): JSX.Element {
   const { actions } = props;
-  const [firstState] = useState(props.state);
+  const [firstSummary] = useState(() => stateSummary(props.state));
   const { data, failure, reload } = useAsyncData(
     "recording",
     async () => (await actions.ask("recording")) as Recording,
@@ -186,7 +186,7 @@ export function ReplayScreen(props: ScreenProps): JSX.Element {
           .
         </span>
       </div>
-      <Replay {...props} recording={data} reload={reload} firstState={firstState} />
+      <Replay {...props} recording={data} reload={reload} firstSummary={firstSummary} />
     </div>
   );
 }
