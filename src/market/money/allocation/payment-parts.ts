@@ -129,10 +129,13 @@ export function partsOfTax(
   if (spreadsIncludedTax && isUnassignedIncludedTax(tax)) {
     const taxed = new Set(adjustments.filter(({ kind }) => kind === "tax").flatMap(named));
     covered = parts.flatMap(({ paid }, i) => (paid > 0 && !taxed.has(i) ? i : []));
+    const paidFor = (indexes: readonly number[]): number => sum(indexes.map((i) => parts[i]?.paid ?? 0));
+    // Prices below the tax, or below the amount that it was charged on, cannot be all that it is in.
+    if (paidFor(covered) < Math.max(tax.amountMinor, tax.taxableMinor ?? 0)) return undefined;
     // A stated taxable amount that the goods can hold says that the shipping and the fees are free of this tax.
     const goods = covered.filter((i) => i < order.lines.length);
-    const goodsMinor = sum(goods.map((i) => parts[i]?.paid ?? 0));
-    if (tax.taxableMinor !== undefined && tax.taxableMinor + tax.amountMinor <= goodsMinor) covered = goods;
+    if (tax.taxableMinor !== undefined && tax.taxableMinor + tax.amountMinor <= paidFor(goods))
+      covered = goods;
   }
   return covered.length > 0 ? new Set(covered) : undefined;
 }

@@ -119,3 +119,38 @@ test("in drawn orders, each part gives back the tax that a calculator finds in i
     );
   }
 });
+
+test("in drawn orders, an included tax stays in the goods if the prices without a further tax are too small for it", async (t) => {
+  const [shop, random] = [await shopFor(t), seededRandom(136)];
+  for (let i = 0; i < byDepth(20, 60); i++) {
+    // The wine's price includes a duty besides the VAT. Its VAT alone exceeds the postage, which is free of VAT.
+    const hasGlass = random() < 0.5;
+    const nets = [integerBetween(random, 50, 90), ...(hasGlass ? [integerBetween(random, 1, 90)] : [])];
+    const goods = nets.map((net, line) => ({
+      name: `item-${i}-${line}`,
+      net: 100 * net,
+      vat: 19 * net,
+      line,
+    }));
+    const total = (field: "net" | "vat"): number => goods.reduce((sum, each) => sum + each[field], 0);
+    const postage = 100 * integerBetween(random, 1, 9);
+    const stated = hasGlass || random() < 0.5 ? { taxableMinor: total("net") } : {};
+    for (const { name, net, vat } of goods) await shop.add(name, { quantity: 1, priceMinor: net + vat });
+    const { number } = await shop.ok("POST /orders", {
+      lines: goods.map(({ name }) => ({ name, quantity: 1 })),
+      adjustments: [
+        { kind: "shipping", amountMinor: postage },
+        { kind: "tax", label: "duty", included: true, amountMinor: 150, line: 0 },
+        { kind: "tax", label: "VAT", included: true, amountMinor: total("vat"), ...stated },
+      ],
+    });
+    const refundedVat = async (refund: object): Promise<number> => {
+      const { refunds } = await shop.ok(`POST /orders/${number}/refunds`, refund);
+      const taxes: { label: string; amountMinor: number }[] = refunds.at(-1).breakdown.taxes ?? [];
+      return taxes.find(({ label }) => label === "VAT")?.amountMinor ?? 0;
+    };
+    assert.equal(await refundedVat({ refundMinor: postage, of: "shipping" }), 0, `order ${number}`);
+    for (const { net, vat, line } of goods)
+      assert.equal(await refundedVat({ refundMinor: net + vat, line }), vat, `order ${number}, line ${line}`);
+  }
+});
