@@ -4,10 +4,11 @@
  */
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { bazaar, bazaarScriptPath, hasExited, waitForExit } from "../../../lab/harness/processes.ts";
 import { allFaultKinds } from "../../../lab/torture/fault-kinds.ts";
 import type { TortureReport } from "../../../lab/torture/main.ts";
@@ -48,16 +49,34 @@ test("`bazaar torture` finds no violated guarantee under any kind of fault, and 
   t.diagnostic(`seed ${seed}: ${struck} faults, ${operations.judged} operations judged`);
 });
 
+/** Whether a growing history already has a look-up that shows an order as active after its cancellation. */
+function hasStaleLookUp(file: string) {
+  const lines = existsSync(file) ? readFileSync(file, "utf8").split("\n").slice(1, -1) : [];
+  const answered = lines.map((line) => JSON.parse(line)).filter(({ status }) => status === 200);
+  const cancellations = answered.filter(({ op }) => op === "cancel");
+  return answered.some(
+    ({ op, number, cancelled, start }) =>
+      op === "query" && !cancelled && cancellations.some((one) => one.number === number && one.end < start),
+  );
+}
+
 test("`bazaar torture` finds the deliberate bug that answers a late look-up from any replica", async (t) => {
   const hooks = new URL("mutant-hooks.test-support.ts?late-lookup-from-any-replica", import.meta.url);
   // A run that finds an anomaly keeps its files.
   const directory = mkdtempSync(join(tmpdir(), "bazaar-mutant-"));
   t.after(() => rmSync(directory, { recursive: true, force: true }));
   const env = { ...process.env, NODE_OPTIONS: `--import=${hooks.href}`, TMPDIR: directory };
-  const flags = "torture --seed 3 --seconds 8 --faults isolate-pair --json".split(" ");
-  const { code, stdout, stderr } = await waitForExit(
-    spawn(process.execPath, [bazaarScriptPath, ...flags], { env }),
-  );
+  const history = join(directory, "history.jsonl");
+  const flags = [
+    ..."torture --seed 3 --seconds 90 --faults isolate-pair --json --record".split(" "),
+    history,
+  ];
+  const child = spawn(process.execPath, [bazaarScriptPath, ...flags], { env });
+  const ended = waitForExit(child);
+  // The bug shows only if an older order is cancelled early in a fault. On a busy machine, that can take several faults.
+  while (!hasExited(child) && !hasStaleLookUp(history)) await sleep(500);
+  child.kill("SIGTERM");
+  const { code, stdout, stderr } = await ended;
   assert.equal(code, 3, `${stdout}${stderr}`);
   const { anomalies } = JSON.parse(stdout) as TortureReport;
   assert.match(anomalies.join("\n"), /order \d+ is shown as not cancelled/);
