@@ -255,7 +255,7 @@ export interface components {
             readonly reference?: string;
             readonly customer?: string;
             readonly adjustments?: readonly components["schemas"]["Adjustment"][];
-            /** @description True if an included tax without `line` and `of` is in every price that has no tax of its own. In orders of release 1.0 and earlier, it is in the goods only. */
+            /** @description True if an included tax without `line` and `of` is in every price that has no tax of its own, unless its amounts show otherwise. In orders of release 1.0 and earlier, it is in the goods only. */
             readonly spreadsIncludedTax?: boolean;
             /** @description What the buyer was charged for the goods and the adjustments together. If the field is absent, the charge equals `totalMinor`. */
             readonly grandTotalMinor?: number;

@@ -142,7 +142,7 @@ export const surrendersSince = 15;
  * - An import is refused if a value that it would overwrite has changed since it was planned.
  * - A refusal says if what a bundle lacks is its own stock.
  * - An edit cannot make a sale period end before it begins.
- * - A tax can name the goods or the whole order. An included tax that names no part is in every untaxed price.
+ * - A tax can name the goods or the whole order. An included tax that names no part can be in the shipping and fees.
  * - Money outside the payment provider is recorded as movements with a method, and a new order can say how it was paid.
  * - A refund cannot end more of a reversed one's debt than it pays.
  * - A return must name its location if its units may have left several.

@@ -139,7 +139,7 @@ export const orderRules = defineRuleSet(
     skipsRedundantPatches: false,
     /** Whether an order's lines store their items' skus. */
     storesSkus: false,
-    /** Whether an included tax that names no part is in every price without a tax of its own. If not, it is in the lines. */
+    /** Whether an included tax that names no part can be in the shipping and fees. If not, it is in all lines. */
     spreadsIncludedTax: false,
     /** Whether a refund with a reference must say how it is paid. If not, it counts as paid elsewhere. */
     requiresRefundWay: false,

@@ -119,25 +119,46 @@ export function partsOfTax(
   parts: readonly PaymentPart[],
   tax: Adjustment,
 ): ReadonlySet<number> | undefined {
-  const named = ({ line, of }: Adjustment): readonly number[] => {
-    if (of === "shipping") return [order.lines.length];
-    if (of !== undefined) return [...(of === "goods" ? order.lines : parts).keys()];
-    return line === undefined ? [] : [line];
-  };
-  const { adjustments = [], spreadsIncludedTax } = order.details ?? {};
-  let covered = named(tax);
-  if (spreadsIncludedTax && isUnassignedIncludedTax(tax)) {
-    const taxed = new Set(adjustments.filter(({ kind }) => kind === "tax").flatMap(named));
-    covered = parts.flatMap(({ paid }, i) => (paid > 0 && !taxed.has(i) ? i : []));
-    const paidFor = (indexes: readonly number[]): number => sum(indexes.map((i) => parts[i]?.paid ?? 0));
-    // Prices below the tax, or below the amount that it was charged on, cannot be all that it is in.
-    if (paidFor(covered) < Math.max(tax.amountMinor, tax.taxableMinor ?? 0)) return undefined;
-    // A stated taxable amount that the goods can hold says that the shipping and the fees are free of this tax.
-    const goods = covered.filter((i) => i < order.lines.length);
-    if (tax.taxableMinor !== undefined && tax.taxableMinor + tax.amountMinor <= paidFor(goods))
-      covered = goods;
-  }
+  const covered =
+    order.details?.spreadsIncludedTax && isUnassignedIncludedTax(tax)
+      ? partsThatHoldTax(order, parts, taxKey(tax))
+      : partsNamedBy(order, parts, tax);
   return covered.length > 0 ? new Set(covered) : undefined;
+}
+
+function partsNamedBy(
+  { lines }: PricedLines,
+  parts: readonly PaymentPart[],
+  { line, of }: Adjustment,
+): readonly number[] {
+  if (of === "shipping") return [lines.length];
+  if (of !== undefined) return [...(of === "goods" ? lines : parts).keys()];
+  return line === undefined ? [] : [line];
+}
+
+/**
+ * Returns the parts that contain the entries of an included tax that name no part. They are the parts without a tax of
+ * their own, unless the entries' amounts show that they are others.
+ */
+function partsThatHoldTax(order: PricedLines, parts: readonly PaymentPart[], key: string): readonly number[] {
+  const taxes = order.details?.adjustments?.filter(({ kind }) => kind === "tax") ?? [];
+  const taxed = new Set(taxes.flatMap((tax) => partsNamedBy(order, parts, tax)));
+  const all = parts.flatMap(({ paid }, i) => (paid > 0 ? i : []));
+  const untaxed = all.filter((i) => !taxed.has(i));
+  const goodsOf = (indexes: readonly number[]): readonly number[] =>
+    indexes.filter((i) => i < order.lines.length);
+
+  const entries = taxes.filter((tax) => isUnassignedIncludedTax(tax) && taxKey(tax) === key);
+  const gross = sum(entries.map(({ amountMinor, taxableMinor = 0 }) => amountMinor + taxableMinor));
+  const excessOf = (indexes: readonly number[]): number =>
+    sum(indexes.map((i) => parts[i]?.paid ?? 0)) - gross;
+  const candidates = entries.every(({ taxableMinor }) => taxableMinor !== undefined)
+    ? [goodsOf(untaxed), untaxed, goodsOf(all), all].sort(
+        (a, b) => Math.abs(excessOf(a)) - Math.abs(excessOf(b)),
+      )
+    : [untaxed, goodsOf(all)];
+  // A shop that rounds both a tax and its taxable amount can exceed each price by one minor unit.
+  return candidates.find((indexes) => indexes.length > 0 && excessOf(indexes) >= -indexes.length) ?? untaxed;
 }
 
 function newPart(kind: PaymentPart["kind"], paid: number, discount: number): PaymentPart {

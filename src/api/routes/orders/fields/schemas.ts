@@ -253,7 +253,7 @@ export const orderOptionalFields = {
     ),
   ),
   spreadsIncludedTax: describe(
-    "True if an included tax without `line` and `of` is in every price that has no tax of its own. In orders of release 1.0 and earlier, it is in the goods only.",
+    "True if an included tax without `line` and `of` is in every price that has no tax of its own, unless its amounts show otherwise. In orders of release 1.0 and earlier, it is in the goods only.",
     boolean,
   ),
   grandTotalMinor: describe(

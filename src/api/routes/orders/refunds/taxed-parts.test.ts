@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { byDepth } from "../../../../lib/depth.test-support.ts";
-import { integerBetween, seededRandom } from "../../../../lib/random.ts";
+import { integerBetween, pick, type Random, seededRandom } from "../../../../lib/random.ts";
 import { bodyWithLines, shopFor } from "../../../../processes/frontend/test-support/shop.test-support.ts";
 
 type Shop = Awaited<ReturnType<typeof shopFor>>;
@@ -120,37 +120,75 @@ test("in drawn orders, each part gives back the tax that a calculator finds in i
   }
 });
 
-test("in drawn orders, an included tax stays in the goods if the prices without a further tax are too small for it", async (t) => {
-  const [shop, random] = [await shopFor(t), seededRandom(136)];
-  for (let i = 0; i < byDepth(20, 60); i++) {
-    // The wine's price includes a duty besides the VAT. Its VAT alone exceeds the postage, which is free of VAT.
-    const hasGlass = random() < 0.5;
-    const nets = [integerBetween(random, 50, 90), ...(hasGlass ? [integerBetween(random, 1, 90)] : [])];
-    const goods = nets.map((net, line) => ({
-      name: `item-${i}-${line}`,
-      net: 100 * net,
-      vat: 19 * net,
-      line,
-    }));
-    const total = (field: "net" | "vat"): number => goods.reduce((sum, each) => sum + each[field], 0);
-    const postage = 100 * integerBetween(random, 1, 9);
-    const stated = hasGlass || random() < 0.5 ? { taxableMinor: total("net") } : {};
-    for (const { name, net, vat } of goods) await shop.add(name, { quantity: 1, priceMinor: net + vat });
-    const { number } = await shop.ok("POST /orders", {
-      lines: goods.map(({ name }) => ({ name, quantity: 1 })),
-      adjustments: [
-        { kind: "shipping", amountMinor: postage },
-        { kind: "tax", label: "duty", included: true, amountMinor: 150, line: 0 },
-        { kind: "tax", label: "VAT", included: true, amountMinor: total("vat"), ...stated },
-      ],
-    });
-    const refundedVat = async (refund: object): Promise<number> => {
-      const { refunds } = await shop.ok(`POST /orders/${number}/refunds`, refund);
-      const taxes: { label: string; amountMinor: number }[] = refunds.at(-1).breakdown.taxes ?? [];
-      return taxes.find(({ label }) => label === "VAT")?.amountMinor ?? 0;
-    };
-    assert.equal(await refundedVat({ refundMinor: postage, of: "shipping" }), 0, `order ${number}`);
-    for (const { net, vat, line } of goods)
-      assert.equal(await refundedVat({ refundMinor: net + vat, line }), vat, `order ${number}, line ${line}`);
+type Price = ReturnType<typeof drawPrice>;
+
+function drawPrice(random: Random, low: number, high: number, percent: number) {
+  const units = integerBetween(random, low, high);
+  return { net: 100 * units, vat: percent * units, gross: (100 + percent) * units };
+}
+
+/** The VAT of these prices, as one entry or as one for each price, forwards or backwards. */
+function drawVatEntries(random: Random, prices: Price[]) {
+  const taxed = prices.filter(({ vat }) => vat > 0);
+  const groups = random() < 0.4 ? [taxed] : taxed.map((price) => [price]);
+  return (random() < 0.5 ? groups : groups.toReversed()).map((group) => ({
+    amountMinor: group.reduce((sum, { vat }) => sum + vat, 0),
+    taxableMinor: group.reduce((sum, { net }) => sum + net, 0),
+  }));
+}
+
+/** Orders wine, whose price includes a duty, and a glass, with postage. Each refund must give back its price's VAT. */
+async function assertVatBesideDuty(shop: Shop, id: number, prices: Price[], vatEntries: object[]) {
+  const lines = [`wine-${id}`, `glass-${id}`].map((name) => ({ name, quantity: 1 }));
+  for (const [i, { name }] of lines.entries())
+    await shop.add(name, { quantity: 1, priceMinor: prices[i]?.gross });
+  const adjustments = [
+    { kind: "shipping", amountMinor: prices[2]?.gross },
+    { kind: "tax", label: "duty", included: true, amountMinor: 10, line: 0 },
+    ...vatEntries.map((entry) => ({ kind: "tax", label: "VAT", included: true, ...entry })),
+  ];
+  const { number } = await shop.ok("POST /orders", { lines, adjustments });
+  for (const [i, { gross, vat }] of prices.entries()) {
+    const target = i < 2 ? { line: i } : { of: "shipping" };
+    const { refunds } = await shop.ok(`POST /orders/${number}/refunds`, { refundMinor: gross, ...target });
+    const taxes: { label: string; amountMinor: number }[] = refunds.at(-1).breakdown.taxes ?? [];
+    const refunded = taxes.find(({ label }) => label === "VAT")?.amountMinor ?? 0;
+    assert.equal(refunded, vat, JSON.stringify({ target, prices, adjustments }));
   }
+}
+
+test("in drawn orders, the taxable amount of an included tax tells whether it is in the postage and in a line with a duty", async (t) => {
+  const [shop, random] = [await shopFor(t), seededRandom(136)];
+  for (let i = 0; i < byDepth(40, 120); i++) {
+    const prices = [pick(random, [0, 19]), 19, pick(random, [0, 19])].map((percent) =>
+      drawPrice(random, 1, 30, percent),
+    );
+    const roundedUp = pick(random, [0, 0, 1]);
+    const entries = drawVatEntries(random, prices).map((entry, place) => ({
+      ...entry,
+      taxableMinor: entry.taxableMinor + (place === 0 ? roundedUp : 0),
+    }));
+    await assertVatBesideDuty(shop, i, prices, entries);
+  }
+});
+
+test("in drawn orders, an included tax without a taxable amount is in the goods if the other prices are below it", async (t) => {
+  const [shop, random] = [await shopFor(t), seededRandom(137)];
+  for (let i = 0; i < byDepth(20, 60); i++) {
+    const prices = [drawPrice(random, 80, 200, 19), drawPrice(random, 1, 4, 19), drawPrice(random, 1, 9, 0)];
+    const entries = drawVatEntries(random, prices).map(({ amountMinor }) => ({ amountMinor }));
+    await assertVatBesideDuty(shop, i, prices, entries);
+  }
+});
+
+test("a taxable amount from before a discount, which no prices reach, leaves an included tax in the postage too", async (t) => {
+  const shop = await shopFor(t);
+  await shop.add("Coat", { quantity: 9, priceMinor: 11_900 });
+  const adjustments = [
+    { kind: "shipping", amountMinor: 595 },
+    { kind: "discount", amountMinor: -11_781 },
+    { kind: "tax", label: "VAT", included: true, amountMinor: 114, taxableMinor: 10_500 },
+  ];
+  await shop.ok("POST /orders", { name: "Coat", quantity: 1, adjustments });
+  assert.equal(await returnedVat(shop, 0), 19);
 });
