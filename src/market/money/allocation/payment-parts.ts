@@ -137,29 +137,35 @@ function partsNamedBy(
 }
 
 /**
- * Returns the parts that contain the entries of an included tax that name no part. They are the parts without a tax of
- * their own, unless the entries' amounts show that they are others.
+ * Returns the parts that contain the entries of an included tax that name no part, or none if the order does not tell.
+ * A sum of prices that matches the stated amounts decides. Without one, the tax is in parts that have no tax of their own.
  */
 function partsThatHoldTax(order: PricedLines, parts: readonly PaymentPart[], key: string): readonly number[] {
   const taxes = order.details?.adjustments?.filter(({ kind }) => kind === "tax") ?? [];
+  const entries = taxes.filter((tax) => isUnassignedIncludedTax(tax) && taxKey(tax) === key);
   const taxed = new Set(taxes.flatMap((tax) => partsNamedBy(order, parts, tax)));
   const all = parts.flatMap(({ paid }, i) => (paid > 0 ? i : []));
   const untaxed = all.filter((i) => !taxed.has(i));
-  const goodsOf = (indexes: readonly number[]): readonly number[] =>
-    indexes.filter((i) => i < order.lines.length);
+  const [goods = [], untaxedGoods = []] = [all, untaxed].map((some) =>
+    some.filter((i) => i < order.lines.length),
+  );
+  const paidFor = (indexes: readonly number[]): number => sum(indexes.map((i) => parts[i]?.paid ?? 0));
 
-  const entries = taxes.filter((tax) => isUnassignedIncludedTax(tax) && taxKey(tax) === key);
-  const gross = sum(entries.map(({ amountMinor, taxableMinor = 0 }) => amountMinor + taxableMinor));
-  const excessOf = (indexes: readonly number[]): number =>
-    sum(indexes.map((i) => parts[i]?.paid ?? 0)) - gross;
-  const candidates = entries.every(({ taxableMinor }) => taxableMinor !== undefined)
-    ? [goodsOf(untaxed), untaxed, goodsOf(all), all].sort(
-        (a, b) => Math.abs(excessOf(a)) - Math.abs(excessOf(b)),
-      )
-    : [untaxed, goodsOf(all)];
-  // A shop that rounds both a tax and its taxable amount can exceed each price by one minor unit.
-  return candidates.find((indexes) => indexes.length > 0 && excessOf(indexes) >= -indexes.length) ?? untaxed;
+  const gross = sum(entries.filter(({ amountMinor }) => amountMinor > 0).map(grossOf));
+  const distanceOf = (indexes: readonly number[]): number => Math.abs(paidFor(indexes) - gross);
+  // A shop may round the net price of each unit.
+  const tolerance = sum(order.lines.map(({ quantity }) => quantity));
+  const [matching] = [untaxedGoods, untaxed, goods, all]
+    .filter((indexes) => indexes.length > 0 && distanceOf(indexes) <= tolerance)
+    .sort((a, b) => distanceOf(a) - distanceOf(b));
+  if (matching !== undefined) return matching;
+  if (entries.every((entry) => grossOf(entry) <= paidFor(untaxedGoods))) return untaxedGoods;
+  return sumOfAmounts(entries) <= paidFor(untaxed) ? untaxed : [];
 }
+
+/** The price that includes a tax. If the tax states no taxable amount, the result matches and fits no price. */
+const grossOf = ({ amountMinor, taxableMinor = Number.POSITIVE_INFINITY }: Adjustment): number =>
+  amountMinor + taxableMinor;
 
 function newPart(kind: PaymentPart["kind"], paid: number, discount: number): PaymentPart {
   return { kind, paid, discount, taxes: [] };

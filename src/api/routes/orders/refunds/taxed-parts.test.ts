@@ -120,6 +120,9 @@ test("in drawn orders, each part gives back the tax that a calculator finds in i
   }
 });
 
+const vatIn = ({ taxes }: { taxes?: { label: string; amountMinor: number }[] }): number =>
+  taxes?.find(({ label }) => label === "VAT")?.amountMinor ?? 0;
+
 type Price = ReturnType<typeof drawPrice>;
 
 function drawPrice(random: Random, low: number, high: number, percent: number) {
@@ -151,9 +154,7 @@ async function assertVatBesideDuty(shop: Shop, id: number, prices: Price[], vatE
   for (const [i, { gross, vat }] of prices.entries()) {
     const target = i < 2 ? { line: i } : { of: "shipping" };
     const { refunds } = await shop.ok(`POST /orders/${number}/refunds`, { refundMinor: gross, ...target });
-    const taxes: { label: string; amountMinor: number }[] = refunds.at(-1).breakdown.taxes ?? [];
-    const refunded = taxes.find(({ label }) => label === "VAT")?.amountMinor ?? 0;
-    assert.equal(refunded, vat, JSON.stringify({ target, prices, adjustments }));
+    assert.equal(vatIn(refunds.at(-1).breakdown), vat, JSON.stringify({ target, prices, adjustments }));
   }
 }
 
@@ -181,14 +182,68 @@ test("in drawn orders, an included tax without a taxable amount is in the goods 
   }
 });
 
-test("a taxable amount from before a discount, which no prices reach, leaves an included tax in the postage too", async (t) => {
-  const shop = await shopFor(t);
-  await shop.add("Coat", { quantity: 9, priceMinor: 11_900 });
-  const adjustments = [
-    { kind: "shipping", amountMinor: 595 },
-    { kind: "discount", amountMinor: -11_781 },
-    { kind: "tax", label: "VAT", included: true, amountMinor: 114, taxableMinor: 10_500 },
-  ];
-  await shop.ok("POST /orders", { name: "Coat", quantity: 1, adjustments });
-  assert.equal(await returnedVat(shop, 0), 19);
+const vatEntry = (amountMinor: number, taxableMinor: number) => ({
+  kind: "tax",
+  label: "VAT",
+  included: true,
+  amountMinor,
+  taxableMinor,
 });
+const taxOfFirstLine = (amountMinor: number) => ({
+  kind: "tax",
+  label: "other",
+  included: true,
+  amountMinor,
+  line: 0,
+});
+const postage = (amountMinor: number) => ({ kind: "shipping", amountMinor });
+const discount = (offMinor: number) => ({ kind: "discount", amountMinor: -offMinor });
+
+for (const [what, prices, quantity, adjustments, vatOfFirstLine] of [
+  [
+    "a taxable amount from before a discount",
+    [11_900],
+    1,
+    [postage(595), discount(11_781), vatEntry(114, 10_500)],
+    19,
+  ],
+  [
+    "a gift card and a duty",
+    [11_900],
+    1,
+    [postage(490), discount(2_000), taxOfFirstLine(150), vatEntry(1_900, 10_000)],
+    1_900,
+  ],
+  [
+    "a gift card and a reduced rate",
+    [10_700, 1_190],
+    1,
+    [discount(1_000), taxOfFirstLine(700), vatEntry(190, 1_000)],
+    0,
+  ],
+  ["net prices that are rounded per unit", [999], 3, [postage(490), vatEntry(479, 2_520)], 479],
+  [
+    "an entry of 0 % for the postage",
+    [2_380],
+    1,
+    [postage(490), vatEntry(380, 2_000), vatEntry(0, 490)],
+    380,
+  ],
+  [
+    "two entries on one taxable amount",
+    [1_180],
+    1,
+    [postage(490), vatEntry(90, 1_000), vatEntry(90, 1_000)],
+    180,
+  ],
+] as const)
+  test(`a return gives back the VAT of its line, in an order with ${what}`, async (t) => {
+    const shop = await shopFor(t);
+    for (const [i, priceMinor] of prices.entries()) await shop.add(`item-${i}`, { quantity, priceMinor });
+    await shop.ok("POST /orders", {
+      lines: prices.map((_, i) => ({ name: `item-${i}`, quantity })),
+      adjustments,
+    });
+    const { returns } = await shop.ok("POST /orders/0/return", { lines: [{ line: 0, quantity }] });
+    assert.equal(vatIn(returns[0].breakdown), vatOfFirstLine);
+  });
