@@ -57,6 +57,11 @@ export class ShopCommand {
   }
 }
 
+export async function awaitMoreOrders(market: Market, more: number): Promise<void> {
+  const before = await countOrders(market);
+  await eventually(`${more} more orders`, async () => (await countOrders(market)) >= before + more, 60_000);
+}
+
 /** Kills the leader, and waits until a new leader has accepted more than `more` further orders. */
 export async function killLeaderAndAwaitOrders(market: Market, more: number): Promise<void> {
   await market.untilHealthy();

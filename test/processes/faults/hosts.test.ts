@@ -15,6 +15,7 @@ import { watchSupervisor } from "../../../src/processes/supervisor/control/contr
 import { EtcdCluster, hasEtcd } from "../../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { joinMarket, readMarketSecret } from "../hosts.test-support.ts";
 import { isFullDepth, registerCleanup, runSuccessfully, startMarket } from "../market.test-support.ts";
+import { awaitMoreOrders, ShopCommand } from "../visitor.test-support.ts";
 
 const skip = hasEtcd ? false : "etcd is not installed";
 
@@ -88,17 +89,16 @@ test("a market survives being moved by backup to three hosts on etcd, losing a h
   const { code, stderr } = await c.run("kill", "order-11");
   assert.deepEqual([code, stderr], [0, "order-11 was killed\n"]);
 
-  const shopping = b.run("shop", "--url", b.url, "--seconds", "8", ...(isFullDepth ? [] : ["--rate", "30"]));
+  const shop = new ShopCommand(t, b, ...(isFullDepth ? [] : ["--rate", "30"]));
   await eventually("the first orders", async () => {
     const row = (await b.status()).processes.find(({ name }) => name === "order-21");
     return (row?.orders ?? 0) > movedOrders + 5;
   });
   a.supervisor.kill("SIGKILL");
   await etcd.kill(present(etcd.members[0], "a member of etcd"));
-  const shopped = await shopping;
-  assert.equal(shopped.code, 0, shopped.stdout + shopped.stderr);
-  assert.match(shopped.stdout, /none refused/);
-  assert.match(shopped.stdout, /verified: every order placed is there/);
+  await awaitMoreOrders(b, 20);
+  const { ordersRefused, everyOrderQueried } = await shop.stopAndVerify();
+  assert.deepEqual([ordersRefused, everyOrderQueried], [{}, true]);
   await eventually("the others to miss the host", async () => (await c.status()).silentHosts?.includes("a"));
 
   // Replace the lost host with a new one that has the same name and an empty disk.

@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventually } from "../../../lab/harness/wait.ts";
 import {
   hasPostgres,
   PostgresCluster,
 } from "../../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { isFullDepth, registerCleanup, startMarket } from "../market.test-support.ts";
+import { awaitMoreOrders, ShopCommand } from "../visitor.test-support.ts";
 
 const skip = hasPostgres ? false : "PostgreSQL is not installed";
 
@@ -15,23 +15,12 @@ test("a market with its log on PostgreSQL keeps every order when the primary die
   const postgres = await PostgresCluster.start("a", "b", "c");
   registerCleanup(t, () => postgres.close());
   const market = await startMarket(t, { catalogs: 1, words: ["--log", postgres.url("sale")] });
-  const shopping = market.run(
-    "shop",
-    "--url",
-    market.url,
-    "--seconds",
-    "8",
-    ...(isFullDepth ? [] : ["--rate", "30"]),
-  );
-  await eventually("the first orders", async () => {
-    const { processes } = await market.status();
-    return processes.some(({ orders }) => (orders ?? 0) > 5);
-  });
+  const shop = new ShopCommand(t, market, ...(isFullDepth ? [] : ["--rate", "30"]));
+  await awaitMoreOrders(market, 6);
   await postgres.kill(postgres.server("a"));
   await postgres.promote(postgres.server("b"), postgres.server("c"));
-  const { code, stdout, stderr } = await shopping;
-  assert.equal(code, 0, stdout + stderr);
-  assert.match(stdout, /verified: every order placed is there/);
+  await awaitMoreOrders(market, 20);
+  assert.equal((await shop.stopAndVerify()).everyOrderQueried, true);
   await market.untilHealthy();
   assert.equal(await market.findReplicaDifferences(), "");
 
