@@ -55,13 +55,13 @@ test("on three hosts under load, no order fails while the leader's host is drain
     const frontends = await a.processes("frontend");
     return frontends.filter(({ reaches }) => reaches?.length === 3).length === 3;
   });
-  if ((await a.leader()) !== "order-1") {
+  for (let attempt = 0; (await a.leader()) !== "order-1"; attempt++) {
+    assert.ok(attempt < 5, "host a leads after the others were drained");
     // Host a may have lost the leadership, because starting hosts b and c slowed it down. Draining b and c moves the
     // leadership back to a.
     for (const host of [b, c]) await drainHost(host);
     for (const host of [b, c]) await runSuccessfully(host, "drain", "--undo");
   }
-  assert.equal(await a.leader(), "order-1");
 
   const outcomes: unknown[] = [];
   let isShopping = true;

@@ -232,6 +232,7 @@ test("the group names `followers`, `frontends` and `all` apply a subcommand to e
   const cuts = (await market.status()).links?.cuts ?? [];
   assert.equal(cuts.length, 4, "both ways, of each follower, and not of the followers between them");
   assert.ok(cuts.every(({ from, to }) => (from === leader) !== (to === leader)));
+  await market.waitForLeaderOtherThan(String(leader));
   const among = await runSuccessfully(market, "cut", "followers", "followers");
   assert.match(among, /^order-\d and order-\d are cut off from each other until `heal`\n$/, "once");
   await runSuccessfully(market, "heal");

@@ -36,6 +36,21 @@ async function marketWithStableLeader(): Promise<Market> {
   return sharedMarket();
 }
 
+/**
+ * Returns the result of an experiment during which `leader` led throughout. A busy machine can cause an election, after
+ * which the experiment's fault hits a follower. Such a result is discarded, whatever it is. An error is never discarded.
+ */
+async function underOneLeader<T>(experiment: () => Promise<T>): Promise<T> {
+  for (let attempt = 0; attempt < 5; attempt++) {
+    const market = await marketWithStableLeader();
+    const before = await market.status();
+    const result = await experiment();
+    if (before.leader === leader && (await market.status()).term === before.term) return result;
+    await market.ask({ verb: "heal" });
+  }
+  assert.fail("the leader changed during each of five attempts");
+}
+
 async function healAndAssertAgreement(market: Market): Promise<void> {
   await runSuccessfully(market, "heal");
   assert.equal((await market.untilHealthy()).links, undefined);
@@ -68,9 +83,10 @@ test("a slow follower does not delay orders, but a slow leader delays every orde
   assert.match(await runSuccessfully(market, "slow", followers[0], "0"), /no longer slowed/);
   // Let the follower catch up first. With a lagging follower or packet loss, a slow leader could lose its quorum.
   await assertReplicasAgree(market, sharedLedger());
-  await marketWithStableLeader();
-  await market.ask({ verb: "slow", name: leader, delayMs: 50, loss: 0 });
-  const leaderMs = await medianOrderLatencyMs();
+  const leaderMs = await underOneLeader(async () => {
+    await market.ask({ verb: "slow", name: leader, delayMs: 50, loss: 0 });
+    return await medianOrderLatencyMs();
+  });
   t.diagnostic(`orders took ${[calmMs, followerMs, leaderMs].map(Math.round).join(", ")} ms`);
   // An order crosses the slow links four times: a round trip from the front-end, and another to a follower.
   assert.ok(leaderMs >= 4 * 50, `${leaderMs} ms`);
@@ -169,10 +185,14 @@ for (const [what, ...words] of partitions.slice(0, isFullDepth ? 3 : 1)) {
       assert.equal(dataOf(read).quantity, left);
       return false;
     };
-    await eventually("the far one to have it cached", isCached, leaseTimeoutMs);
-    await runSuccessfully(market, "cut", ...words);
-    let fresh = 0;
-    while (!(await isRefused())) assert.ok(++fresh < readsToNoticeMax, "the cut has no effect");
+    const fresh = await underOneLeader(async () => {
+      await eventually("the far one to have it cached", isCached, leaseTimeoutMs);
+      await runSuccessfully(market, "cut", ...words);
+      let reads = 0;
+      while (reads < readsToNoticeMax && !(await isRefused())) reads++;
+      return reads;
+    });
+    assert.ok(fresh < readsToNoticeMax, "the cut has no effect");
     const healing = runSuccessfully(market, "heal");
     let refused = 1;
     while (await isRefused()) assert.ok(++refused < readsToNoticeMax, "it does not recover");
