@@ -137,8 +137,8 @@ function partsNamedBy(
 }
 
 /**
- * Returns the parts that contain the entries of an included tax that name no part, or none if the order does not tell.
- * A sum of prices that matches the stated amounts decides. Without one, the tax is in parts that have no tax of their own.
+ * Locates the included tax `key`, as far as its entries name no part. If they match the price of some parts, it is in
+ * those. Otherwise it is in parts without a tax of their own. The result is empty if these cost less than the tax.
  */
 function partsThatHoldTax(order: PricedLines, parts: readonly PaymentPart[], key: string): readonly number[] {
   const taxes = order.details?.adjustments?.filter(({ kind }) => kind === "tax") ?? [];
@@ -146,9 +146,8 @@ function partsThatHoldTax(order: PricedLines, parts: readonly PaymentPart[], key
   const taxed = new Set(taxes.flatMap((tax) => partsNamedBy(order, parts, tax)));
   const all = parts.flatMap(({ paid }, i) => (paid > 0 ? i : []));
   const untaxed = all.filter((i) => !taxed.has(i));
-  const [goods = [], untaxedGoods = []] = [all, untaxed].map((some) =>
-    some.filter((i) => i < order.lines.length),
-  );
+  const goods = all.filter((i) => i < order.lines.length);
+  const untaxedGoods = goods.filter((i) => !taxed.has(i));
   const paidFor = (indexes: readonly number[]): number => sum(indexes.map((i) => parts[i]?.paid ?? 0));
 
   const gross = sum(entries.filter(({ amountMinor }) => amountMinor > 0).map(grossOf));

@@ -7,6 +7,7 @@
 import type { AllocatedTax } from "../../tables/refund-allocation.ts";
 import { type PricedLines, sum } from "./line-shares.ts";
 import {
+  isUnassignedIncludedTax,
   type PaymentPart,
   paidAmounts,
   partsOfTax,
@@ -60,9 +61,13 @@ export function taxScopes(order: PricedLines, parts: readonly PaymentPart[]): re
       (kind === "fee" || (kind === "shipping" && !entries.some(({ of }) => of === "shipping"))),
   );
   const scopes = taxesOf(order).map((tax, i) => {
-    const all = (entriesByTax.get(taxKey(tax)) ?? []).map((entry) => ({
+    const ofTax = entriesByTax.get(taxKey(tax)) ?? [];
+    // The included entries that name no part are all in the same parts.
+    const unnamed = ofTax.find(isUnassignedIncludedTax);
+    const partsOfUnnamed = unnamed && partsOfTax(order, parts, unnamed);
+    const all = ofTax.map((entry) => ({
       ...entry,
-      on: partsOfTax(order, parts, entry),
+      on: isUnassignedIncludedTax(entry) ? partsOfUnnamed : partsOfTax(order, parts, entry),
     }));
     const unstated = all.filter(({ taxableMinor }) => taxableMinor === undefined);
     const charges = unassigned
