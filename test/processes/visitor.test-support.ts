@@ -57,9 +57,12 @@ export class ShopCommand {
   }
 }
 
+export async function waitForOrderCount(market: Market, orders: number, withinMs?: number): Promise<void> {
+  await eventually(`${orders} orders`, async () => (await countOrders(market)) >= orders, withinMs);
+}
+
 export async function awaitMoreOrders(market: Market, more: number): Promise<void> {
-  const before = await countOrders(market);
-  await eventually(`${more} more orders`, async () => (await countOrders(market)) >= before + more, 60_000);
+  await waitForOrderCount(market, (await countOrders(market)) + more, 60_000);
 }
 
 /** Kills the leader, and waits until a new leader has accepted more than `more` further orders. */
@@ -67,5 +70,5 @@ export async function killLeaderAndAwaitOrders(market: Market, more: number): Pr
   await market.untilHealthy();
   const before = await countOrders(market);
   await market.waitForLeaderOtherThan(await market.killOrPauseLeader("kill"));
-  await eventually("orders to continue", async () => (await countOrders(market)) > before + more);
+  await waitForOrderCount(market, before + more + 1);
 }

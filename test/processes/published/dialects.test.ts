@@ -12,7 +12,7 @@ import { dialectNames } from "../../../src/protocol/dialects.ts";
 import { requestTimeouts } from "../../../src/protocol/request-deadlines.ts";
 import { countOrders } from "../../proof/large-market.ts";
 import { isFullDepth, leaseTimeoutMs, startMarket } from "../market.test-support.ts";
-import { killLeaderAndAwaitOrders, ShopCommand } from "../visitor.test-support.ts";
+import { killLeaderAndAwaitOrders, ShopCommand, waitForOrderCount } from "../visitor.test-support.ts";
 import { assertDocumentedReply, examplesByDialect } from "./documented-calls.test-support.ts";
 import { publishedClients } from "./published-clients.test-support.ts";
 
@@ -64,7 +64,7 @@ for (const dialect of dialectNames) {
         const before = await countOrders(market);
         // Buy few units at a time, because the book market has only 35 copies.
         const visitor = new ShopCommand(t, market, "--dialect", dialect, "--quantity", "1", "--rate", "10");
-        await eventually("the first orders", async () => (await countOrders(market)) > before + 1);
+        await waitForOrderCount(market, before + 2);
         if (hasFailover) await killLeaderAndAwaitOrders(market, 1);
         const { ordersUnknown, ordersPlaced } = await visitor.stopAndVerify();
         assert.deepEqual([ordersUnknown, ordersPlaced], [0, (await countOrders(market)) - before]);

@@ -19,9 +19,8 @@ import { test } from "node:test";
 import { type Answer, call, dataOf } from "../../../lab/harness/http.ts";
 import type { Market } from "../../../lab/harness/market.ts";
 import { bazaar } from "../../../lab/harness/processes.ts";
-import { eventually } from "../../../lab/harness/wait.ts";
-import { countOrders } from "../../proof/large-market.ts";
 import { isFullDepth, runSuccessfully, startMarket } from "../market.test-support.ts";
+import { waitForOrderCount } from "../visitor.test-support.ts";
 
 async function placeOrder(market: Market, key?: string): Promise<Answer> {
   const body = { name: "FishCo", quantity: 1, customer: "Ada" };
@@ -33,10 +32,6 @@ function requiredHeader(answer: Answer, name: string): string {
 }
 
 const replyPosition = (answer: Answer): number => Number(requiredHeader(answer, "bazaar-position"));
-
-async function waitForOrderCount(market: Market, orders: number): Promise<void> {
-  await eventually(`${orders} orders`, async () => (await countOrders(market)) >= orders);
-}
 
 /** Returns the CSV export of the replica `name`: all orders as they were at log position `position`. */
 async function exportOrdersThrough(market: Market, name: string, position: number | string): Promise<string> {
