@@ -166,7 +166,7 @@ test("an order that gets only 504s until its deadline is reported as an error wi
   const { url } = await startTestService(t, {
     fault: ({ method }) => (method === "POST" ? { kind: "status", status: 504 } : undefined),
   });
-  const report = await startShop({ url, clients: 2, iterations: 1, mode: "order", deadlineMs: 2_000 }).done;
+  const report = await startShop({ url, clients: 1, iterations: 2, mode: "order", deadlineMs: 2_000 }).done;
   assert.equal(report.errors, 2);
   assert.equal(report.ordersUnknown, 2);
   assert(report.retries504 > 0);
