@@ -12,10 +12,22 @@ import { MarketProcess } from "./market-process.ts";
 const advanceDaysMax = 40;
 const dayMs = 86_400_000;
 
+/** Like a built-in sample, a test market has none of the defaults that a market file gets from `up`. */
+const plainMarket = {
+  name: "test",
+  resource: "items",
+  items: [],
+  hideSalesFigures: false,
+  itemDefaults: { requiresShipping: false, coversBundles: false, saleUnitsPerBuyer: null },
+} as const;
+
 export interface TestMarketOptions {
   /** The market's items, as in a market definition file. They replace any items in `market`. */
   readonly items?: readonly (NewItem | NewItemWithoutQuantity)[];
-  /** The fields of a market definition file. By default `name` is `test` and `resource` is `items`. */
+  /**
+   * The fields of a market definition file. By default `name` is `test` and `resource` is `items`. A shop's
+   * `itemDefaults` and `hideSalesFigures` apply only if they are stated here.
+   */
   readonly market?: object;
   /** Further flags of `bazaar up`, such as `["--access", "shop"]`. */
   readonly flags?: readonly string[];
@@ -51,7 +63,8 @@ export async function startMarket({
   flags = [],
 }: TestMarketOptions = {}): Promise<TestMarket> {
   const token = randomUUID();
-  const definition = { name: "test", resource: "items", items: [], ...market, ...(items && { items }) };
+  const stated = { ...plainMarket, ...market, ...(items && { items }) };
+  const definition = { ...stated, itemDefaults: { ...plainMarket.itemDefaults, ...stated.itemDefaults } };
   const running = new MarketProcess(JSON.stringify(definition), token, flags);
   const url = await running.url;
   const adminKey = await addAdminKey(url, token).catch(async (error: unknown) => {

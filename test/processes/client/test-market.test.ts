@@ -2,13 +2,14 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { call } from "../../../lab/harness/http.ts";
 import { BazaarClient, signBuyerToken } from "../../../src/client/index.ts";
 import { poll } from "../../../src/lib/waiting.ts";
+import { shopDefaults } from "../../../src/market/definition/definition.ts";
 import { startMarket } from "../../../src/test-market/index.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "shop-"));
@@ -52,6 +53,24 @@ test("a test market's `advanceTime` expires holds and makes scheduled items avai
   await Promise.all([assert.rejects(market.advanceTime(900 * hourMs), /was stopped/), market.stop()]);
   await assert.rejects(market.advanceTime(1), /was stopped/);
   assert.deepEqual(readdirSync(directory), []);
+});
+
+async function defaultsOf(options: Parameters<typeof startMarket>[0]) {
+  await using market = await startMarket(options);
+  const read = async (path: string) =>
+    JSON.parse((await call(`${market.url}/${path}`, { token: market.adminKey })).body).data;
+  const { kind, hideSalesFigures = false } = await read("access");
+  return { access: kind, hideSalesFigures, itemDefaults: await read("item-defaults") };
+}
+
+test("a test market has only the defaults that it is given, and the manual's options give it a shop's", async () => {
+  const plain = { access: "open", hideSalesFigures: false, itemDefaults: { requiresShipping: false } };
+  assert.deepEqual(await defaultsOf({}), plain);
+  const itemDefaults = { requiresShipping: true };
+  assert.deepEqual(await defaultsOf({ market: { itemDefaults } }), { ...plain, itemDefaults });
+
+  const page = readFileSync(new URL("../../../docs/build/test-your-shop.md", import.meta.url), "utf8");
+  assert.deepEqual(await defaultsOf(JSON.parse(/```json\n([^`]+)/.exec(page)?.[1] ?? "")), shopDefaults);
 });
 
 test("`startMarket` rejects with the reason if the market cannot start, and leaves no files", async () => {
