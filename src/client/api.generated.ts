@@ -1617,13 +1617,16 @@ export interface components {
             readonly order: number;
             /** @description The order's customer, unless they were erased. */
             readonly customer?: string;
-            /** @description What the shop received, or, if negative, paid out. A settlement has no amount. */
+            /** @description What the shop received, or, if negative, paid out. It is the sum of the next four fields, so it is 0 for a corrected method. A settlement has no amount. */
             readonly amountMinor?: number;
-            /**
-             * @description How the money moved. It is `unspecified` if the request did not say. A settlement has no method.
-             * @enum {string}
-             */
-            readonly method?: "cash" | "bank" | "chargeback" | "unspecified";
+            /** @description The change of the money in the till. */
+            readonly cashMinor?: number;
+            /** @description The change of the money in the bank account. */
+            readonly bankMinor?: number;
+            /** @description The change by chargebacks. */
+            readonly chargebackMinor?: number;
+            /** @description The change of the money for which no request has named a method. */
+            readonly unspecifiedMinor?: number;
             /** @description The movement's reference, or else the refund's, such as a bank transfer's id. */
             readonly reference?: string;
             readonly settled?: components["schemas"]["Balance"];

@@ -941,7 +941,10 @@ export function parseSalesReport(value: unknown) {
 export const optionalOfCashBookRow = {
   customer: f.text,
   amountMinor: f.integer,
-  method: f.word<"cash" | "bank" | "chargeback" | "unspecified">,
+  cashMinor: f.integer,
+  bankMinor: f.integer,
+  chargebackMinor: f.integer,
+  unspecifiedMinor: f.integer,
   reference: f.text,
   settled: f.nested(parseBalance),
   by: f.nested(parseActor),

@@ -1,6 +1,6 @@
 /**
  * Drawn histories of a shop that takes cards, cash and transfers. The judge is counter-books.ts. The laws:
- * 1. For each method, the cash book's rows add up to what the till or the bank account has gained. The payments export has their total.
+ * 1. The cash book has at most one row for a request. Each method's column adds up to what the till or the bank account has gained. The payments export has their total.
  * 2. The provider should hold the charge, less the money outside it.
  * 3. A known balance equals the books, once the provider has refunded what it names. Whatever is owed is listed.
  * 4. No program pays more than is due. So it pays nothing twice, and nothing that staff have handed over.
@@ -203,11 +203,17 @@ class History {
   async #checkCashBook(): Promise<void> {
     await this.staff.reconcile();
     const [since, until] = [this.#startMs, this.#startMs + dayMs].map((ms) => new Date(ms).toISOString());
-    const rows: { method: string; amountMinor: number }[] = await this.#stage.shop.ok(
+    const rows: Record<string, number>[] = await this.#stage.shop.ok(
       `GET /reports/cash-book?since=${since}&until=${until}&limit=1000`,
     );
-    for (const [method, gain] of Object.entries({ ...this.staff.books.gains, unspecified: 0 }))
-      assert.equal(sum(rows.map((row) => (row.method === method ? row.amountMinor : 0))), gain, method);
+    const { gains } = this.staff.books;
+    for (const [column, gain] of Object.entries({
+      ...gains,
+      unspecified: 0,
+      amount: sum(Object.values(gains)),
+    }))
+      assert.equal(sum(rows.map((row) => row[`${column}Minor`] ?? 0)), gain, column);
+    assert.equal(new Set(rows.map(({ position }) => position)).size, rows.length, "a position has one row");
     const url = `${this.#stage.shop.world.url}/orders?format=csv&payments=true&since=${since}&until=${until}`;
     const [headings = [], ...lines] = (await (await fetch(url)).text())
       .split("\r\n")
@@ -215,7 +221,7 @@ class History {
     const elsewhere = lines.map((cells) =>
       Math.round(100 * Number(cells[headings.indexOf("paid_elsewhere")] ?? 0)),
     );
-    assert.equal(sum(elsewhere), sum(Object.values(this.staff.books.gains)), "the export's paid_elsewhere");
+    assert.equal(sum(elsewhere), sum(Object.values(gains)), "the export's paid_elsewhere");
   }
 
   async #change({ kind, item, amount, method }: Act): Promise<unknown> {

@@ -161,9 +161,9 @@ export function createBookkeeper(clients: Clients, send: Send) {
     checkCashBook(rows: readonly Api["CashBookRow"][]): void {
       assertMatchesModel(
         "the cash book's transfers",
-        rows
-          .filter(({ method }) => method === "bank")
-          .map(({ order, amountMinor }) => ({ order, amountMinor })),
+        rows.flatMap(({ order, bankMinor }) =>
+          bankMinor === undefined ? [] : { order, amountMinor: bankMinor },
+        ),
         movements,
       );
     },

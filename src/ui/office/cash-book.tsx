@@ -30,12 +30,21 @@ const kindLabels: Readonly<Record<Row["kind"], string>> = {
   settlement: "Settled by hand",
 };
 
-const accountLabels: Readonly<Record<NonNullable<Row["method"]>, string>> = {
-  cash: "Cash",
-  bank: "Bank",
-  chargeback: "Chargeback",
-  unspecified: "No method",
-};
+const methods = [
+  { label: "Cash", field: "cashMinor", alwaysHasTotal: true },
+  { label: "Bank", field: "bankMinor", alwaysHasTotal: true },
+  { label: "Chargeback", field: "chargebackMinor", alwaysHasTotal: false },
+  { label: "No method", field: "unspecifiedMinor", alwaysHasTotal: false },
+] as const;
+
+/** A corrected method changes two methods by opposite amounts, so it names both amounts. */
+const methodText = (row: Row, money: Money): string =>
+  methods
+    .flatMap(({ label, field }) => {
+      const minor = row[field];
+      return minor === undefined ? [] : minor === row.amountMinor ? label : `${label} ${money(minor)}`;
+    })
+    .join(", ");
 
 const withDetails = (text: ComponentChildren, ...details: (string | undefined)[]): ComponentChildren => [
   text,
@@ -60,11 +69,11 @@ function debtText({ settled, note }: Row, money: Money): ComponentChildren {
 function CashBookTables(props: { readonly rows: readonly Row[]; readonly isWhole: boolean }): JSX.Element {
   const { rows, isWhole } = props;
   const { money } = useOffice();
-  const total = (isCounted: (row: Row) => boolean, sign = 1): string =>
-    money(rows.filter(isCounted).reduce((sum, { amountMinor = 0 }) => sum + sign * amountMinor, 0));
-  const totalsByMethod = Object.entries(accountLabels).map(([method, label]) => {
-    const isOwn = (row: Row): boolean => row.method === method;
-    return [label, (method === "cash" || method === "bank" || rows.some(isOwn)) && total(isOwn)] as const;
+  const total = (amountOf: (row: Row) => number | undefined): string =>
+    money(rows.reduce((sum, row) => sum + (amountOf(row) ?? 0), 0));
+  const totalsByMethod = methods.map(({ label, field, alwaysHasTotal }) => {
+    const isShown = alwaysHasTotal || rows.some((row) => field in row);
+    return [label, isShown && total((row) => row[field])] as const;
   });
   const table = (label: string, shown: readonly Row[], ...own: readonly Column<Row>[]) => (
     <Section title={label}>
@@ -72,7 +81,7 @@ function CashBookTables(props: { readonly rows: readonly Row[]; readonly isWhole
         label={label}
         rows={shown}
         empty={isWhole ? "None was entered on these days." : "This page has none."}
-        keyOf={({ position, method }) => `${position} ${method}`}
+        keyOf={({ position }) => position}
         columns={[
           ["Entered", ({ at }) => formatDateTime(at)],
           ["Order", ({ order }) => orderLink(order), "unbroken"],
@@ -94,9 +103,9 @@ function CashBookTables(props: { readonly rows: readonly Row[]; readonly isWhole
           kind="figures"
           pairs={[
             ...totalsByMethod,
-            ["In", total(({ amountMinor = 0 }) => amountMinor > 0)],
-            ["Out", total(({ amountMinor = 0 }) => amountMinor < 0, -1)],
-            ["Net", total(() => true)],
+            ["In", total(({ amountMinor = 0 }) => Math.max(0, amountMinor))],
+            ["Out", total(({ amountMinor = 0 }) => Math.max(0, -amountMinor))],
+            ["Net", total(({ amountMinor }) => amountMinor)],
           ]}
         />
       </div>
@@ -108,7 +117,7 @@ function CashBookTables(props: { readonly rows: readonly Row[]; readonly isWhole
           ({ kind, reference, note }) =>
             withDetails(<span class="unbroken">{kindLabels[kind]}</span>, reference, note),
         ],
-        ["Method", ({ method }) => method && accountLabels[method]],
+        ["Method", (row) => methodText(row, money)],
         ["Amount", ({ amountMinor = 0 }) => money(amountMinor), "number"],
       )}
       {settlements.length > 0 &&

@@ -148,6 +148,7 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
       await reopenOffice(page, "/cash", secret);
       await seeTotals(/^Cash€40\.00Bank€150\.00In/);
       assert.equal(await page.getByRole("row", { name: /TR 17 Bank/ }).count(), 2);
+      await page.getByRole("row", { name: /Correction Cash €30\.00, Bank -€30\.00 €0\.00/ }).waitFor();
       await assertAccessible(page, "the cash book");
       const show = () => page.getByRole("button", { name: "Show" }).click();
       for (const total of [/^Cash€45\.00/, /^Cash€50\.00/]) {

@@ -23,9 +23,11 @@ async function openShop(t: TestContext, options?: Parameters<typeof shopFor>[1])
     report: async (outcome: object) =>
       await shop.ok("POST /orders/0/purchase/outcome", { version: (await purchase()).version, ...outcome }),
     cashBook: async (): Promise<readonly string[]> =>
-      (await shop.ok("GET /reports/cash-book")).map((row: Record<string, unknown>) =>
-        [row.kind, row.amountMinor, row.method, row.reference].join(" ").trim(),
-      ),
+      (await shop.ok("GET /reports/cash-book")).map((row: Record<string, unknown>) => {
+        const methods = ["cash", "bank", "chargeback", "unspecified"].filter((each) => `${each}Minor` in row);
+        const amounts = methods.map((method) => `${row[`${method}Minor`]} ${method}`);
+        return [row.kind, ...amounts, row.reference].join(" ").trim();
+      }),
   };
 }
 
@@ -180,7 +182,7 @@ test("no money moves while the balance is unknown, unless the purchase was settl
   assert.deepEqual(reopened.need, { reason: "reopened", amountMinor: 200 });
 });
 
-test("a wrong method is corrected in two rows on one page, and no balance changes", async (t) => {
+test("a wrong method is corrected in one row of 0, and no balance changes", async (t) => {
   const { send, buy, move, purchase, cashBook } = await openShop(t);
   await buy({ paid: "elsewhere" });
   const before = await purchase();
@@ -190,13 +192,14 @@ test("a wrong method is corrected in two rows on one page, and no balance change
   assert.deepEqual(await purchase(), before);
   assert.deepEqual(await cashBook(), [
     "payment 10000 unspecified",
-    "correction -10000 unspecified",
-    "correction 10000 bank",
+    "correction 10000 bank -10000 unspecified",
     "payment 10000 cash",
   ]);
-  const first = await send("GET /reports/cash-book?limit=2");
-  const second = await send(`GET /reports/cash-book?limit=2&after=${first.next}`);
-  assert.deepEqual([first.data.length, second.data.length], [3, 1]);
+  const page = await send("GET /reports/cash-book?limit=2");
+  assert.deepEqual(
+    page.data.map(({ amountMinor }: { amountMinor: number }) => amountMinor),
+    [10_000, 0],
+  );
 });
 
 test("a dry run shows the balance of the whole purchase, and records nothing", async (t) => {

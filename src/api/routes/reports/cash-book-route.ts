@@ -50,13 +50,13 @@ const rowReply = namedSchema(
     {
       customer: describe("The order's customer, unless they were erased.", string),
       amountMinor: describe(
-        "What the shop received, or, if negative, paid out. A settlement has no amount.",
+        "What the shop received, or, if negative, paid out. It is the sum of the next four fields, so it is 0 for a corrected method. A settlement has no amount.",
         integer,
       ),
-      method: describe(
-        "How the money moved. It is `unspecified` if the request did not say. A settlement has no method.",
-        stringEnum(...bookedMethods),
-      ),
+      cashMinor: describe("The change of the money in the till.", integer),
+      bankMinor: describe("The change of the money in the bank account.", integer),
+      chargebackMinor: describe("The change by chargebacks.", integer),
+      unspecifiedMinor: describe("The change of the money for which no request has named a method.", integer),
       reference: describe(
         "The movement's reference, or else the refund's, such as a bank transfer's id.",
         string,
@@ -89,13 +89,12 @@ async function listCashBook({
   let next: number | undefined;
   for await (const found of readCashBook(reads, period, after)) {
     data.push(...found.rows);
+    // A command has at most one row, so a page can end at any row's position.
     next = data.length > limit ? data[limit - 1]?.position : found.next;
     if (data.length >= limit || context.now() >= untilMs) break;
   }
   const headers = addPositionHeader(uncachedHeaders(context, http, false), reads.position);
-  // The next page begins after a position, so both rows of a change of method are on this one, even beyond `limit`.
-  const rows = data.filter(({ position }) => next === undefined || position <= next);
-  return respondPage(http, JSON.stringify({ data: rows, next: next?.toString() }), headers);
+  return respondPage(http, JSON.stringify({ data: data.slice(0, limit), next: next?.toString() }), headers);
 }
 
 const amountCell = (minor: number | undefined): Cell => (minor === undefined ? undefined : { minor });
@@ -115,7 +114,9 @@ const csvColumns: Readonly<Record<string, (row: CashBookRow, currency: string) =
   key_id: ({ by }) => by?.keyId,
   note: ({ note }) => note,
   position: ({ position }) => position,
-  method: ({ method }) => method,
+  ...Object.fromEntries(
+    bookedMethods.map((method) => [method, (row: CashBookRow) => amountCell(row[`${method}Minor`])]),
+  ),
 };
 
 async function* exportCashBook(

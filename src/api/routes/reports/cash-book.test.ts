@@ -24,7 +24,7 @@ async function openShop(t: TestContext) {
     async exported(query = ""): Promise<readonly string[]> {
       const text = await (await fetch(`${shop.world.url}/reports/cash-book?format=csv${query}`)).text();
       const rows = text.split("\r\n").slice(1, -1);
-      return rows.map((row) => row.replace("T00:00:00.000Z", "").split(",").slice(0, -5).join());
+      return rows.map((row) => row.replace("T00:00:00.000Z", "").split(",").slice(0, -8).join());
     },
   };
 }

@@ -24,15 +24,18 @@ import { TurnWorkBudget } from "../../../market/values/work.ts";
 import { type Period, type TableReads, workToShow } from "../../http/exports/table-reads.ts";
 import { type Attribution, attributionOf } from "../../http/pages/render-change-page.ts";
 
-/** A movement has `amountMinor` and `method`, and a settlement has `settled` instead. */
-export interface CashBookRow extends Attribution {
+type Method = (typeof bookedMethods)[number];
+
+/** The amounts of the methods that a movement changes, and their sum. */
+type Amounts = Partial<Record<`${Method | "amount"}Minor`, number>>;
+
+/** A command has at most one row. A movement has amounts, and a settlement has `settled` instead. */
+export interface CashBookRow extends Attribution, Readonly<Amounts> {
   readonly position: number;
   readonly at: Date;
   readonly kind: CashMovement["kind"] | "settlement";
   readonly order: OrderNumber;
   readonly customer: string | undefined;
-  readonly amountMinor?: number;
-  readonly method?: (typeof bookedMethods)[number];
   readonly reference?: string | undefined;
   readonly settled?: Balance;
 }
@@ -84,12 +87,11 @@ async function readOrders(
   return states;
 }
 
-/** A change of method has two rows, so that each method adds up by itself. */
-async function readRows(
+async function readRow(
   reads: TableReads,
   { row, change, order }: Candidate,
   state: OrderState,
-): Promise<readonly CashBookRow[]> {
+): Promise<CashBookRow | undefined> {
   const { position } = row;
   const common = { position, at: new Date(row.at), order, customer: state.order.customer };
   const actor = findActor(row);
@@ -98,26 +100,34 @@ async function readRows(
     const { states } = await collectPurchase(order, async (number) =>
       number === order ? state : await reads.order(number),
     );
-    return [
-      { ...common, kind: "settlement", settled: balanceBeforeSettlement(states, position), ...attribution },
-    ];
+    return {
+      ...common,
+      kind: "settlement",
+      settled: balanceBeforeSettlement(states, position),
+      ...attribution,
+    };
   }
   const movement = movementAt(state, position, actor?.method !== undefined);
-  if (movement === undefined) return [];
+  if (movement === undefined) return undefined;
   const { kind, amountMinor, texts, formerMethod } = movement;
   const { method = "unspecified", reference = refundReference(texts) } = describedMovement(actor) ?? {};
-  const booked: CashBookRow = { ...common, kind, amountMinor, method, reference, ...attribution };
-  return formerMethod ? [{ ...booked, amountMinor: -amountMinor, method: formerMethod }, booked] : [booked];
+  const amounts: Amounts = { amountMinor, [`${method}Minor`]: amountMinor };
+  if (formerMethod !== undefined) {
+    amounts.amountMinor = 0;
+    amounts[`${formerMethod}Minor`] = (amounts[`${formerMethod}Minor`] ?? 0) - amountMinor;
+  }
+  return { ...common, kind, ...amounts, reference, ...attribution };
 }
 
-/** Yields the rows of one order, except those of movements that were recorded by themselves. */
-async function* readRowsOfOrder(reads: TableReads, state: OrderState): AsyncGenerator<CashBookRow, void> {
-  const order = state.order.number;
+/** Yields the changes that may have a row for one order, except the movements that were recorded by themselves. */
+async function* readCandidatesOfOrder(
+  reads: TableReads,
+  order: OrderNumber,
+): AsyncGenerator<Candidate, void> {
   for (let after: number | undefined = 0; after !== undefined;) {
     const { rows, next } = await reads.readSelectedChanges({ order }, after, requestLimits.pageMax);
     for (const candidate of rows.filter(({ position }) => position <= reads.position).flatMap(candidatesIn))
-      if (candidate.order === order && candidate.change.kind !== "money-moved")
-        yield* await readRows(reads, candidate, state);
+      if (candidate.order === order && candidate.change.kind !== "money-moved") yield candidate;
     after = next;
   }
 }
@@ -126,13 +136,15 @@ async function* readRowsOfOrder(reads: TableReads, state: OrderState): AsyncGene
 export async function readBookedAmount(
   reads: TableReads,
   states: readonly OrderState[],
-  method: CashBookRow["method"],
+  method: Method,
   sign: number,
 ): Promise<number> {
   let bookedMinor = 0;
   for (const state of states)
-    for await (const row of readRowsOfOrder(reads, state))
-      if (row.method === method) bookedMinor += Math.max(0, sign * (row.amountMinor ?? 0));
+    for await (const candidate of readCandidatesOfOrder(reads, state.order.number)) {
+      const row = await readRow(reads, candidate, state);
+      bookedMinor += Math.max(0, sign * (row?.[`${method}Minor`] ?? 0));
+    }
   return bookedMinor;
 }
 
@@ -154,7 +166,8 @@ export async function* readCashBook(
     const [rows, turn] = [[] as CashBookRow[], new TurnWorkBudget()];
     for (const candidate of candidates) {
       const state = present(states.get(candidate.order), "an order that the journal names");
-      rows.push(...(await readRows(reads, candidate, state)));
+      const row = await readRow(reads, candidate, state);
+      if (row !== undefined) rows.push(row);
       if (turn.shouldYieldAfter(workToShow(state))) await setImmediate();
     }
     yield { rows, next: page.next };
