@@ -74,7 +74,7 @@ test("a count sheet from `export` comes back, and a dry run lists each value bef
     ...areNew,
   );
   const sheet = await runSubcommand("export", "count-sheet");
-  const filled = sheet.replace("P-1,Wok,default,20,", "$&19").replace("P-2,Pan,default,4,", "$&1");
+  const filled = sheet.replace("P-1,Wok,default,", "$&19").replace("P-2,Pan,default,", "$&1");
   assert.match(
     await runSubcommand("count", writeTestFile("sheet.csv", filled), "--dry-run"),
     /^line \d+: changed Pan: onHand at default 4 -> 1\nline \d+: changed Wok: onHand at default 20 -> 19\n0 added, 2 changed/,

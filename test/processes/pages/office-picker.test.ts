@@ -385,7 +385,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     await choose("Count the stock");
     const [file] = await Promise.all([page.waitForEvent("download"), click("Export a count sheet")]);
     const sheet = readFileSync(await file.path(), "utf8");
-    await startImport("Count the stock", sheet.replace(/CUP-1,Cup,default,\d+,/, "$&91"));
+    await startImport("Count the stock", sheet.replace("CUP-1,Cup,default,", "$&91"));
     await click("Import");
     await told("1 changed");
     assert.equal((await api("GET", "items/Cup")).quantity, 91);

@@ -15,8 +15,8 @@ test("a count sheet does not undo what has left or arrived since its export", as
   const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,sku,price,quantity\nMug,M,5,20\nCup,C,5,20");
   const blank = await (await fetch(`${world.url}/stocks?format=csv&countSheet=true`)).text();
-  const sheet = blank.replace("Mug,default,20,", "$&20").replace("Cup,default,20,", "$&19");
-  const misplaced = blank.replace("Mug,default,20,", "Mug,default,19,");
+  const sheet = blank.replace("Mug,default,", "$&20").replace("Cup,default,", "$&19");
+  const misplaced = blank.replace("Mug,default,,20", "Mug,default,,19");
   assert.partialDeepStrictEqual(await problemsWithDefaults(world, misplaced, "?job=count"), [
     { code: "invalid-value" },
   ]);
@@ -35,11 +35,11 @@ test("a count sheet's moved rows are asked about with `setStock`, and if its rec
   const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,sku,price,quantity @ default,quantity @ north\nMug,M,5,20,7");
   await importSuccessfully(world, "sku,quantity\nM,3", "?delivery=A&location=north");
-  const sheet = "sku,name,location,on hand at export,counted\nM,Mug,default,20,19\nM,Mug,North,7,7";
+  const sheet = "sku,name,location,counted,on hand at export\nM,Mug,default,19,20\nM,Mug,North,7,7";
   const moved = [{ code: "moved-stock", facts: { location: "north", before: 7, now: 10 } }];
   const xml = sheetXml(sheet.split("\n").map((line) => line.split(",")));
   const body = buildWorkbook({
-    A: xml.replace("<sheetData>", '<cols><col min="4" max="4" hidden="1"/></cols>$&'),
+    A: xml.replace("<sheetData>", '<cols><col min="5" max="5" hidden="1"/></cols>$&'),
   });
   for (const query of ["job=count", "job=count&answer=hidden-columns=skip", "setStock=true"]) {
     const { error } = (await world.get(`/stocks/import?${query}`, { method: "POST", body })).body;

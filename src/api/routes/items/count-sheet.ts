@@ -1,4 +1,4 @@
-/** Exports a count sheet: staff fill in its last column at the shelves, and import it as a count. */
+/** Exports a count sheet: staff fill in its column `counted` at the shelves, and import it as a count. */
 
 import { countSheetHeadings } from "../../../imports/interpret/columns/quantity-meaning.ts";
 import { defaultLocation, onHand, stockAt, stockByLocation } from "../../../market/items/item-stock.ts";
@@ -8,7 +8,7 @@ import type { TableReads } from "../../http/exports/table-reads.ts";
 import { parameter, queryBoolean } from "../../http/schemas/url.ts";
 
 export const countSheetParameter = parameter(
-  "With `format=csv`: exports a count sheet, with the columns `sku`, `name`, `location`, `on hand at export` and an empty `counted`. Fill it in, and import it with `job=count`.",
+  "With `format=csv`: exports a count sheet, with the columns `sku`, `name`, `location`, an empty `counted`, and `on hand at export`. Fill it in, and import it with `job=count`.",
   queryBoolean,
 );
 
@@ -23,7 +23,7 @@ export async function* countSheet(reads: TableReads, style: CsvStyle): AsyncGene
   const formatLine = csvLineFormatter(0, style);
   const linesOf = (item: ItemRow): readonly string[] =>
     countedLocations(item).map((location) =>
-      formatLine([item.sku, item.name, location, onHand(stockAt(item, location)), undefined]),
+      formatLine([item.sku, item.name, location, undefined, onHand(stockAt(item, location))]),
     );
   yield byteOrderMark + formatLine(countSheetHeadings);
   for await (const items of reads.items()) yield items.flatMap(linesOf).join("");

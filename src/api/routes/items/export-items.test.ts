@@ -30,18 +30,21 @@ test("a count sheet lists each shelf, keeps users' text as text, and comes back 
   t.after(() => client.close());
 
   const sheet = await client.exportCountSheet();
-  assert.ok(sheet.startsWith("\ufeffsku,name,location,on hand at export,counted\r\n"));
+  assert.ok(sheet.startsWith("\ufeffsku,name,location,counted,on hand at export\r\n"));
   assert.deepEqual(sheet.split("\r\n").slice(-4), [
-    "00424,'=Mug,default,5,",
-    "00424,'=Mug,'@north,5,",
-    ',"Cup; small",default,0,',
+    "00424,'=Mug,default,,5",
+    "00424,'=Mug,'@north,,5",
+    ',"Cup; small",default,,0',
     "",
   ]);
   for (const [decimal, count] of [
     ["point", 7],
     ["comma", 9],
   ] as const) {
-    const filled = (await client.exportCountSheet({ decimal })).replace(/(?<=[,;])(?=\r\n)/g, `${count}`);
+    const filled = (await client.exportCountSheet({ decimal })).replace(
+      /(?<=[,;])(?=[,;]\d+\r\n)/g,
+      `${count}`,
+    );
     const { body } = await world.get("/stocks/import?job=count&ask=true", { method: "POST", body: filled });
     assert.partialDeepStrictEqual(body, { data: { problemCount: 0, warningCount: 0 } });
     assert.equal((await ok("GET /stocks/=Mug")).quantity, 2 * count);

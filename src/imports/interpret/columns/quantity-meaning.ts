@@ -24,7 +24,7 @@ export const readOnlyStockHeadings = ["committed read-only", "on hand read-only"
 export const onHandAtExportHeading = "on hand at export";
 
 /** The headings of the count sheet that Bazaar exports. */
-export const countSheetHeadings = ["sku", "name", "location", onHandAtExportHeading, "counted"] as const;
+export const countSheetHeadings = ["sku", "name", "location", "counted", onHandAtExportHeading] as const;
 
 const withoutOnHand = (headings: readonly string[]): string =>
   headings.filter((one) => one !== onHandAtExportHeading).join();
