@@ -90,6 +90,19 @@ function netDebt(
   return (owedBy === "shop" ? -amountMinor : amountMinor) + Math.max(0, excessMinor);
 }
 
+/** What the shop owes by its own records, because the provider holds too little to refund it. */
+const beyondProvider = (states: readonly OrderState[]): number =>
+  Math.max(0, -replayEntries(states).debtMinor);
+
+/**
+ * Whether a payout program has announced a transfer, or added up the provider's failed ones. Such a program compares the
+ * two books, and so sees a movement. Any other may go by the feed's refunds, and pay one again unless it is corrected.
+ */
+const hasComparingProgram = (states: readonly OrderState[]): boolean =>
+  states
+    .flatMap((state) => eventsOfKind(state, "payout-recorded"))
+    .some(({ cause, failedMinor }) => cause === "transferring" || failedMinor > 0);
+
 /** The largest amount that may move, and what forbids more. */
 function limitOf(
   purchase: PurchaseOrders,
@@ -106,8 +119,13 @@ function limitOf(
     return { obstacle: "exceeds-movements", availableMinor: Math.max(0, correctableAmount(states, isIn)) };
   const balance = balanceOf(purchase, sharers.length > 0);
   const isKnown = isDebtKnown(states, balance);
-  const availableMinor = isKnown ? Math.max(0, Math.sign(amountMinor) * netDebt(states, balance)) : 0;
-  const mayProviderPay = balance.providerRefundsMinor || latestOutcome(states)?.reason === "transferring";
+  const owedMinor = isKnown ? Math.max(0, Math.sign(amountMinor) * netDebt(states, balance)) : 0;
+  const availableMinor =
+    isIn || hasComparingProgram(states) ? owedMinor : Math.min(owedMinor, beyondProvider(states));
+  const mayProviderPay =
+    availableMinor < owedMinor ||
+    balance.providerRefundsMinor ||
+    latestOutcome(states)?.reason === "transferring";
   const ordinary = isKnown ? "exceeds-debt" : "unknown-balance";
   return { obstacle: !isIn && mayProviderPay ? "provider-refunds" : ordinary, availableMinor };
 }
@@ -118,7 +136,7 @@ function replacedRefunds(
   { amountMinor, correction, formerMethod }: MovementRequest,
 ): number {
   if (correction ?? formerMethod ?? lastSettlementByHand(states)) return 0;
-  return Math.max(0, Math.min(0, replayEntries(states).debtMinor) - amountMinor);
+  return Math.max(0, -amountMinor - beyondProvider(states));
 }
 
 const moveMoney = command({

@@ -121,10 +121,10 @@ async function refusalText(
       .join(" ");
   }
   const rest = `under “Refund”, as paid back ${methodLabels[method]}`;
-  if (availableMinor > 0)
-    return `You owe the buyer only ${available}. Enter ${available} here, and any rest ${rest}.`;
-  return obstacle === "provider-refunds"
-    ? `What is open is left to your provider. To pay a refund that it has not made, press “Correct” beside that refund, and choose how it is paid back. Record any further refund ${rest}.`
+  if (obstacle === "provider-refunds")
+    return `${availableMinor > 0 ? `Enter at most ${available} here. The rest` : "What is open"} is left to your provider. To pay a refund that it has not made, press “Correct” beside that refund, and choose how it is paid back. Record any further refund ${rest}.`;
+  return availableMinor > 0
+    ? `You owe the buyer only ${available}. Enter ${available} here, and any rest ${rest}.`
     : `You owe the buyer nothing. Record a new refund ${rest}.`;
 }
 

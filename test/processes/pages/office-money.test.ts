@@ -654,7 +654,12 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       const order = `orders/${(await api("POST", "orders", { ...teapot, reference: "pi_fail" })).number}`;
       const fail = async (amountMinor: number): Promise<void> => {
         const { version } = await api("GET", `${order}/purchase`);
-        await api("POST", `${order}/purchase/outcome`, { version, outcome: "failed", amountMinor });
+        await api("POST", `${order}/purchase/outcome`, {
+          version,
+          outcome: "failed",
+          amountMinor,
+          failedMinor: amountMinor,
+        });
       };
       for (const refundMinor of [1_000, 2_000]) await api("POST", `${order}/refunds`, { refundMinor });
       await fail(3_000);

@@ -97,6 +97,18 @@ test("a refund is paid in cash only while its transfer is known to have failed, 
   assert.deepEqual((await purchase()).balance, { owedBy: "unknown", providerRefundsMinor: 500 });
 });
 
+test("a movement replaces a transfer only if the program that reports it compares the books", async (t) => {
+  const { ok, buy, move, obstacleTo, report } = await openShop(t);
+  await buy({ paid: "unpaid" });
+  await ok("POST /orders/0/payment", { paid: "provider", reference: "pi_1", amountMinor: 2_000 });
+  await move(8_000);
+  await ok("POST /orders/0/refunds", { refundMinor: 3_000 });
+  await report({ outcome: "refused", amountMinor: 3_000 });
+  assert.deepEqual(await obstacleTo(-3_000), ["provider-refunds", 1_000]);
+  await report({ outcome: "failed", amountMinor: 3_000, failedMinor: 2_000 });
+  await move(-3_000);
+});
+
 test("a statement about the payment cannot count a movement's money again", async (t) => {
   const { ok, refused, buy, move } = await openShop(t);
   await buy({ paid: "unpaid" });
