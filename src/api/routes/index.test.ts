@@ -11,6 +11,7 @@ const context = {
   views: replyRenderers,
   renderer: createRenderer("USD"),
   hasToken: false,
+  warnOnce: assert.fail,
   idempotencyKeys: new IdempotencyKeys("ab".repeat(32)),
 };
 const explain = (refused: Refusal) => refusalToProblem(context, refused);

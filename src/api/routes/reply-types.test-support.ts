@@ -8,7 +8,6 @@ import type { InferOutput } from "valibot";
 import type { JournalChangeKind } from "../../app/schema.ts";
 import type { holdForApi } from "../../features/holds/replies.ts";
 import type { AnyChange, ChangeKind, RenderedChange } from "../../market/changes/change.ts";
-import type { placedOrderForApi } from "../../market/changes/order-for-api.ts";
 import type { RawJson } from "../../market/changes/presentation.ts";
 import type { itemForApi } from "../../market/changes/shown-item.ts";
 import type { Attribution, movementForApi } from "../http/pages/render-change-page.ts";
@@ -20,6 +19,7 @@ import type { featureApis } from "./index.ts";
 import type { itemReply } from "./items/schemas.ts";
 import type { orderWithWarnings } from "./orders/api.ts";
 import type { orderReply, placedOrderReply } from "./orders/fields/schemas.ts";
+import type { placedOrderWithWarnings } from "./orders/placing/placement-warnings.ts";
 
 type Primitive = string | number | boolean | null | undefined;
 
@@ -72,7 +72,9 @@ type None<Paths extends Tolerated> = Paths;
 
 export type CheckedReplies = [
   None<Mismatches<ReturnType<typeof orderWithWarnings>, InferOutput<typeof orderReply>, "order">>,
-  None<Mismatches<ReturnType<typeof placedOrderForApi>, InferOutput<typeof placedOrderReply>, "placed">>,
+  None<
+    Mismatches<ReturnType<typeof placedOrderWithWarnings>, InferOutput<typeof placedOrderReply>, "placed">
+  >,
   None<Mismatches<ReturnType<typeof holdForApi>, InferOutput<typeof holdReply>, "hold">>,
   None<Mismatches<ReturnType<typeof itemForApi>, InferOutput<typeof itemReply>, "item">>,
   None<ChangeMismatches<JournalChangeKind["show"]>>,

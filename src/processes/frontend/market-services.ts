@@ -112,6 +112,7 @@ export function startMarketServices(options: MarketServicesOptions): MarketServi
   const readServices = { replicas, barriers, restorations, renderer, changeMonitor, now };
   const items = startItemReads(options, readServices, requestWatcher);
   const { leased } = items;
+  const loggedWarnings = new Set<string>();
   const changeContext: ChangeContext = {
     ...{
       replicas,
@@ -125,6 +126,10 @@ export function startMarketServices(options: MarketServicesOptions): MarketServi
     },
     now,
     hasToken: config.token !== undefined,
+    warnOnce(message) {
+      if (!loggedWarnings.has(message)) host.emit({ kind: "warning", message, isShared: true });
+      loggedWarnings.add(message);
+    },
   };
   const waitUntil = conditions.until;
   return {

@@ -62,7 +62,7 @@ export interface Views {
   readonly refusals: { readonly [R in Refusal as R["reason"]]?: RefusalView<R> };
 }
 
-export type ViewContext = Pick<ChangeContext, "views" | "renderer" | "hasToken"> & {
+export type ViewContext = Pick<ChangeContext, "views" | "renderer" | "hasToken" | "warnOnce"> & {
   readonly idempotencyKeys: Pick<IdempotencyKeys, "orderSecret" | "secretFor">;
   /** Whether the reply goes to a caller who is not staff. */
   readonly isPublic?: boolean;
@@ -81,6 +81,8 @@ export interface ChangeContext {
   /** Whether the market is configured with a bearer token (`BAZAAR_TOKEN`). */
   readonly hasToken: boolean;
   readonly views: Views;
+  /** Logs a warning, unless this process has logged it before. It remembers each text, so pass only fixed ones. */
+  readonly warnOnce: (message: string) => void;
   /** Monotonic milliseconds. */
   now(): number;
 }

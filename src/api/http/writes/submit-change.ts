@@ -122,8 +122,16 @@ export function viewContextForCaller(
 ): ViewContext {
   const isPublic = isPublicCaller(caller);
   if (showOrder === undefined && !isPublic) return context;
-  const { views, renderer, hasToken, idempotencyKeys } = context;
-  return { views, renderer: renderer.for("public"), showOrder, hasToken, isPublic, idempotencyKeys };
+  const { views, renderer, hasToken, idempotencyKeys, warnOnce } = context;
+  return {
+    views,
+    renderer: renderer.for("public"),
+    showOrder,
+    hasToken,
+    isPublic,
+    idempotencyKeys,
+    warnOnce,
+  };
 }
 
 export function answerChange(

@@ -1,7 +1,7 @@
 /** The HTTP routes that place, list, look up and cancel orders. */
 
 import type { Position } from "../../../lib/units.ts";
-import { orderForApi, placedOrderForApi } from "../../../market/changes/order-for-api.ts";
+import { orderForApi } from "../../../market/changes/order-for-api.ts";
 import type { OrderHistory, OrderRow } from "../../../market/tables/rows.ts";
 import { withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
@@ -31,6 +31,7 @@ import { createFailedOrderReporter } from "./placing/failed-order-events.ts";
 import { batchBody, orderBody } from "./placing/order-body.ts";
 import { placeBatch } from "./placing/place-batch.ts";
 import { orderCounter, ordersProblem, orderTraits } from "./placing/place-order.ts";
+import { placedOrderWithWarnings } from "./placing/placement-warnings.ts";
 import { OrderLists, orderFilters } from "./reading/order-lists.ts";
 import { lookUpOrder } from "./reading/order-reads.ts";
 import { debtWarning } from "./refunds/debt-warning.ts";
@@ -184,7 +185,7 @@ export const api = featureApi({
   ],
   replies: {
     placed: {
-      show: (state, context) => placedOrderForApi(state, context.renderer, secretOf(state.order, context)),
+      show: (state, context) => placedOrderWithWarnings(state, context, secretOf(state.order, context)),
     },
     cancelled: {
       show: ({ order, position, at }, context) =>

@@ -126,6 +126,16 @@ export function partsOfTax(
   return covered.length > 0 ? new Set(covered) : undefined;
 }
 
+/** Whether an included tax that names no part is in other parts than `"of": "goods"` would name. */
+export function spreadsTaxUnlikeGoods(order: PricedLines): boolean {
+  if (!order.details?.spreadsIncludedTax) return false;
+  const parts = paymentParts(order, "ignored");
+  return groupTaxes(order.details.adjustments?.filter(isUnassignedIncludedTax) ?? []).some(([tax]) => {
+    const covered = tax && partsOfTax(order, parts, tax);
+    return covered && parts.some(({ kind, paid }, i) => paid > 0 && covered.has(i) !== (kind === "goods"));
+  });
+}
+
 function partsNamedBy(
   { lines }: PricedLines,
   parts: readonly PaymentPart[],

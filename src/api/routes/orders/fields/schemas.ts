@@ -408,6 +408,10 @@ export const placedOrderReply = namedSchema(
         timestamp,
       ),
       returns: array(orderReturnSchema),
+      warnings: describe(
+        "What the request has left out, and what to send next time: the part of the order that an included tax was charged on, or the payment's id for a buyer's hold. The market also logs each warning once.",
+        array(string),
+      ),
       secret: describe(
         "A secret for reading this order with `GET /orders/{number}`. In a market with `open` access, callers without a key can read an order, but need its secret to see its `customer` and `reference`. The field is present if the market's token is set, in the variable `BAZAAR_TOKEN` or the file `data/token`, or if the request came through a proxy without a key.",
         secret,
