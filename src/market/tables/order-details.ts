@@ -95,7 +95,7 @@ export const orderDetails = checked(
     shipping: optional(16, list(shippingLine, 1, linesPerOrder, "a number of lines")),
     /** Set if the total, or an exchange's difference, did not go through the payment provider. */
     paidElsewhere: optional(64, constant(true)),
-    /** Set if an included tax that names no part can be in the shipping and fees too. `partsOfTax` decides. */
+    /** Set if an included tax that names no part can be in the shipping and fees too. `taxLocator` decides. */
     spreadsIncludedTax: optional(1024, constant(true)),
     /** Set if the order was placed as not paid yet. */
     unpaid: optional(512, constant(true)),

@@ -84,10 +84,11 @@ export function paymentParts(order: PricedLines, taxShares?: "ignored"): readonl
   // Each part's share of the added taxes that cover several parts, minus the taxes split so far. Using it as the weight
   // keeps both the total per tax and the total per part exact.
   const unsplit = { goods: amounts.map(({ goodsTax }) => goodsTax), order: wholeOrderTaxes };
+  const partsOfTax = taxLocator(order, parts);
   const split = (entries: readonly Adjustment[]): readonly number[] => {
     const [tax, amount] = [entries[0] as Adjustment, sumOfAmounts(entries)];
     if (tax.included) {
-      const covered = partsOfTax(order, parts, tax);
+      const covered = partsOfTax(tax);
       const weights = parts.map(({ paid }, i) => (covered?.has(i) ? paid : 0));
       return splitByWeight(amount, sum(weights) > 0 ? weights : includedWeights);
     }
@@ -111,29 +112,32 @@ export const isUnassignedIncludedTax = ({ included, line, of }: Adjustment): boo
   included === true && (line ?? of) === undefined;
 
 /**
- * Returns the indexes of the `parts` that a tax was charged on. If the order does not tell, the result is undefined,
- * and the tax is split among the lines.
+ * Returns a function that finds the indexes of the `parts` that a tax was charged on. If the order does not tell, its
+ * result is undefined, and the tax is split among the lines.
  */
-export function partsOfTax(
+export function taxLocator(
   order: PricedLines,
   parts: readonly PaymentPart[],
-  tax: Adjustment,
-): ReadonlySet<number> | undefined {
-  const covered =
-    order.details?.spreadsIncludedTax && isUnassignedIncludedTax(tax)
-      ? partsThatHoldTax(order, parts, taxKey(tax))
-      : partsNamedBy(order, parts, tax);
-  return covered.length > 0 ? new Set(covered) : undefined;
+): (tax: Adjustment) => ReadonlySet<number> | undefined {
+  const unassigned = order.details?.spreadsIncludedTax && locateUnassignedTaxes(order, parts);
+  return (tax) => {
+    const covered =
+      unassigned && isUnassignedIncludedTax(tax)
+        ? unassigned.get(taxKey(tax))
+        : new Set(partsNamedBy(order, parts, tax));
+    return covered?.size ? covered : undefined;
+  };
 }
 
 /** Whether an included tax that names no part is in other parts than `"of": "goods"` would name. */
 export function spreadsTaxUnlikeGoods(order: PricedLines): boolean {
   if (!order.details?.spreadsIncludedTax) return false;
   const parts = paymentParts(order, "ignored");
-  return groupTaxes(order.details.adjustments?.filter(isUnassignedIncludedTax) ?? []).some(([tax]) => {
-    const covered = tax && partsOfTax(order, parts, tax);
-    return covered && parts.some(({ kind, paid }, i) => paid > 0 && covered.has(i) !== (kind === "goods"));
-  });
+  return [...new Set(locateUnassignedTaxes(order, parts).values())].some(
+    (covered) =>
+      covered.size > 0 &&
+      parts.some(({ kind, paid }, i) => paid > 0 && covered.has(i) !== (kind === "goods")),
+  );
 }
 
 function partsNamedBy(
@@ -147,30 +151,45 @@ function partsNamedBy(
 }
 
 /**
- * Locates the included tax `key`, as far as its entries name no part. If they match the price of some parts, it is in
- * those. Otherwise it is in parts without a tax of their own. The result is empty if these cost less than the tax.
+ * Locates each included tax, by its `taxKey`, as far as its entries name no part. If they match the price of some parts,
+ * it is in those. Otherwise it is in parts without a tax of their own, or in none if these cost less than the tax.
  */
-function partsThatHoldTax(order: PricedLines, parts: readonly PaymentPart[], key: string): readonly number[] {
+function locateUnassignedTaxes(
+  order: PricedLines,
+  parts: readonly PaymentPart[],
+): ReadonlyMap<string, ReadonlySet<number>> {
   const taxes = order.details?.adjustments?.filter(({ kind }) => kind === "tax") ?? [];
-  const entries = taxes.filter((tax) => isUnassignedIncludedTax(tax) && taxKey(tax) === key);
-  const taxed = new Set(taxes.flatMap((tax) => partsNamedBy(order, parts, tax)));
-  const all = parts.flatMap(({ paid }, i) => (paid > 0 ? i : []));
-  const untaxed = all.filter((i) => !taxed.has(i));
-  const goods = all.filter((i) => i < order.lines.length);
-  const untaxedGoods = goods.filter((i) => !taxed.has(i));
-  const paidFor = (indexes: readonly number[]): number => sum(indexes.map((i) => parts[i]?.paid ?? 0));
-
-  const gross = sum(entries.filter(({ amountMinor }) => amountMinor > 0).map(grossOf));
-  const distanceOf = (indexes: readonly number[]): number => Math.abs(paidFor(indexes) - gross);
+  const oneForEachTarget = new Map(taxes.map((tax) => [tax.of ?? tax.line, tax]));
+  const taxed = new Set([...oneForEachTarget.values()].flatMap((tax) => partsNamedBy(order, parts, tax)));
+  const priceOf = (isCounted: (i: number) => boolean): Price => {
+    const indexes = parts.flatMap(({ paid }, i) => (paid > 0 && isCounted(i) ? i : []));
+    return { covered: new Set(indexes), paid: sum(indexes.map((i) => parts[i]?.paid ?? 0)) };
+  };
+  const isGoods = (i: number): boolean => i < order.lines.length;
+  const [untaxedGoods, untaxed] = [
+    priceOf((i) => isGoods(i) && !taxed.has(i)),
+    priceOf((i) => !taxed.has(i)),
+  ];
+  const prices = [untaxedGoods, untaxed, priceOf(isGoods), priceOf(() => true)];
   // A shop may round the net price of each unit.
   const tolerance = sum(order.lines.map(({ quantity }) => quantity));
-  const [matching] = [untaxedGoods, untaxed, goods, all]
-    .filter((indexes) => indexes.length > 0 && distanceOf(indexes) <= tolerance)
-    .sort((a, b) => distanceOf(a) - distanceOf(b));
-  if (matching !== undefined) return matching;
-  if (entries.every((entry) => grossOf(entry) <= paidFor(untaxedGoods))) return untaxedGoods;
-  return sumOfAmounts(entries) <= paidFor(untaxed) ? untaxed : [];
+
+  const locate = (entries: readonly Adjustment[]): ReadonlySet<number> => {
+    const gross = sum(entries.filter(({ amountMinor }) => amountMinor > 0).map(grossOf));
+    const distanceOf = ({ paid }: Price): number => Math.abs(paid - gross);
+    const [matching] = prices
+      .filter((price) => price.paid > 0 && distanceOf(price) <= tolerance)
+      .sort((a, b) => distanceOf(a) - distanceOf(b));
+    if (matching !== undefined) return matching.covered;
+    if (entries.every((entry) => grossOf(entry) <= untaxedGoods.paid)) return untaxedGoods.covered;
+    return sumOfAmounts(entries) <= untaxed.paid ? untaxed.covered : new Set();
+  };
+  const entriesByTax = Map.groupBy(taxes.filter(isUnassignedIncludedTax), taxKey);
+  return new Map([...entriesByTax].map(([key, entries]) => [key, locate(entries)]));
 }
+
+/** What was paid for the parts with these indexes. */
+type Price = Readonly<{ covered: ReadonlySet<number>; paid: number }>;
 
 /** The price that includes a tax. If the tax states no taxable amount, the result matches and fits no price. */
 const grossOf = ({ amountMinor, taxableMinor = Number.POSITIVE_INFINITY }: Adjustment): number =>

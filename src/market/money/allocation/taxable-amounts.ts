@@ -7,14 +7,13 @@
 import type { AllocatedTax } from "../../tables/refund-allocation.ts";
 import { type PricedLines, sum } from "./line-shares.ts";
 import {
-  isUnassignedIncludedTax,
   type PaymentPart,
   paidAmounts,
-  partsOfTax,
   paymentParts,
   type Tax,
   taxesOf,
   taxKey,
+  taxLocator,
 } from "./payment-parts.ts";
 import { fractionOf, paidByPart, type RefundedPortion } from "./portions.ts";
 
@@ -60,15 +59,10 @@ export function taxScopes(order: PricedLines, parts: readonly PaymentPart[]): re
       amountMinor > 0 &&
       (kind === "fee" || (kind === "shipping" && !entries.some(({ of }) => of === "shipping"))),
   );
+  const partsOfTax = taxLocator(order, parts);
   const scopes = taxesOf(order).map((tax, i) => {
     const ofTax = entriesByTax.get(taxKey(tax)) ?? [];
-    // The included entries that name no part are all in the same parts.
-    const unnamed = ofTax.find(isUnassignedIncludedTax);
-    const partsOfUnnamed = unnamed && partsOfTax(order, parts, unnamed);
-    const all = ofTax.map((entry) => ({
-      ...entry,
-      on: isUnassignedIncludedTax(entry) ? partsOfUnnamed : partsOfTax(order, parts, entry),
-    }));
+    const all = ofTax.map((entry) => ({ ...entry, on: partsOfTax(entry) }));
     const unstated = all.filter(({ taxableMinor }) => taxableMinor === undefined);
     const charges = unassigned
       .filter(({ line }) => unstated.some((each) => !each.on || (line !== undefined && each.line === line)))
