@@ -122,7 +122,14 @@ async function refusalText(
   }
   const rest = `under “Refund”, as paid back ${methodLabels[method]}`;
   if (obstacle === "provider-refunds")
-    return `${availableMinor > 0 ? `Enter at most ${available} here. The rest` : "What is open"} is left to your provider. To pay a refund that it has not made, press “Correct” beside that refund, and choose how it is paid back. Record any further refund ${rest}.`;
+    return [
+      availableMinor > 0
+        ? `Either enter at most ${available} here, and leave the rest to your provider, or enter nothing here, and pay a whole refund yourself.`
+        : "What is open is left to your provider.",
+      "To pay a refund of which nobody has paid any part, press “Correct” beside that refund, and choose how it is paid back.",
+      "For an exchange's difference, press “Edit payment” on the new order.",
+      `Record any further refund ${rest}.`,
+    ].join(" ");
   return availableMinor > 0
     ? `You owe the buyer only ${available}. Enter ${available} here, and any rest ${rest}.`
     : `You owe the buyer nothing. Record a new refund ${rest}.`;

@@ -68,7 +68,7 @@ const movementAdvice = {
   "exceeds-debt":
     'No more is owed. If the real amount is lower, send it as "amountMinor". If the money is also for other orders, record their parts there. Return any excess to the buyer, and record neither its arrival nor its return.',
   "provider-refunds":
-    'The payment provider is to refund the rest, and may have done so. To pay a refund yourself, correct it with "paidElsewhere": true before the provider makes it.',
+    'The payment provider is to refund the rest, and may have done so. To pay a whole refund yourself instead, record no movement, but correct it with "paidElsewhere": true before the provider makes it. For an exchange\'s difference, send "paid": "elsewhere" as the new order\'s payment.',
   "exceeds-movements":
     "A correction takes back only movements that were recorded by themselves, and must leave the provider nothing more to refund. No correction exceeds what the cash book has in that direction under the corrected method, and no movement what the orders cost. Check the cash book.",
   "unknown-balance":

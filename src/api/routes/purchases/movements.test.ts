@@ -109,6 +109,19 @@ test("a movement replaces a transfer only if the program that reports it compare
   await move(-3_000);
 });
 
+test("the refusal names the way to pay an exchange's difference that such a program could not", async (t) => {
+  const { ok, add, refused, buy, report, cashBook } = await openShop(t);
+  await add("Saucer", { quantity: 1, priceMinor: 500 });
+  await buy({ reference: "pi_1" });
+  await ok("POST /orders/0/exchange", { return: onePlate.lines, lines: [{ name: "Saucer", quantity: 1 }] });
+  await report({ outcome: "refused", amountMinor: 1_500 });
+  const movement = { amountMinor: -1_500, method: "cash" };
+  const { message } = await refused("movement-refused", "POST /orders/0/movements", movement);
+  assert.match(message, /"paid": "elsewhere" as the new order's payment/);
+  await ok("POST /orders/1/payment", { paid: "elsewhere", movement: { method: "cash" } });
+  assert.deepEqual(await cashBook(), ["refund -1500 cash"]);
+});
+
 test("a statement about the payment cannot count a movement's money again", async (t) => {
   const { ok, refused, buy, move } = await openShop(t);
   await buy({ paid: "unpaid" });
@@ -195,7 +208,7 @@ test("no money moves while the balance is unknown, unless the purchase was settl
 });
 
 test("a wrong method is corrected in one row of 0, and no balance changes", async (t) => {
-  const { send, buy, move, purchase, cashBook } = await openShop(t);
+  const { world, send, buy, move, purchase, cashBook } = await openShop(t);
   await buy({ paid: "elsewhere" });
   const before = await purchase();
   await move(10_000, { method: "bank", formerMethod: "unspecified" });
@@ -207,6 +220,14 @@ test("a wrong method is corrected in one row of 0, and no balance changes", asyn
     "correction 10000 bank -10000 unspecified",
     "payment 10000 cash",
   ]);
+  const csv = await (await fetch(`${world.url}/reports/cash-book?format=csv`)).text();
+  assert.deepEqual(
+    csv
+      .trimEnd()
+      .split("\r\n")
+      .map((line) => line.split(",").slice(-4).join()),
+    ["cash,bank,chargeback,unspecified", ",,,100", ",100,,-100", "100,,,"],
+  );
   const page = await send("GET /reports/cash-book?limit=2");
   assert.deepEqual(
     page.data.map(({ amountMinor }: { amountMinor: number }) => amountMinor),

@@ -409,7 +409,7 @@ export const placedOrderReply = namedSchema(
       ),
       returns: array(orderReturnSchema),
       warnings: describe(
-        "What the request has left out, and what to send next time: the part of the order that an included tax was charged on, or the payment's id for a buyer's hold. The market also logs each warning once.",
+        "What the request has left out, and what to send next time: the part of the order that an included tax was charged on, or the payment's id for a buyer's hold. Each front-end also logs each warning once.",
         array(string),
       ),
       secret: describe(
@@ -431,7 +431,7 @@ export const orderReply = namedSchema(
       array(orderReturnSchema),
     ),
     warnings: describe(
-      "Warnings about refunds, to show to staff. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/build/payouts.md#reversals). Recording a return can cause the same warning. Bazaar also warns of refunds that are recorded against the wrong part of the order (see `misallocated`).",
+      "Warnings about refunds, to show to staff. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/build/payouts.md#reversals). Recording a return can cause the same warning. Bazaar also warns of refunds that are recorded against the wrong part of the order (see `misallocated`). The reply to a new order warns instead of facts that its request left out.",
       array(string),
     ),
     misallocated: describe(

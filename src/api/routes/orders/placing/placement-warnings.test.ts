@@ -91,4 +91,14 @@ test("a confirmation warns if its order does not take the reference that a buyer
   assert.equal(await confirm(ben, { reference: "pi_ben" }), undefined);
   assert.deepEqual(await confirm(ben), loggedWarnings(shop));
   assert.match(loggedWarnings(shop).join(), /"holdReference"/);
+
+  const { id } = await shop.ok("POST /holds", { name: "Tea", quantity: 1, reference: "cart" }, ben);
+  const { number } = await shop.ok(`POST /holds/${id}/confirm`, {}, localTokenHeaders);
+  await shop.ok(
+    `POST /orders/${number}/payment`,
+    { paid: "provider", reference: "pi_late" },
+    localTokenHeaders,
+  );
+  const late = { reference: "pi_late", ifExpired: "retake" };
+  assert.equal((await shop.ok(`POST /holds/${id}/confirm`, late, localTokenHeaders)).warnings, undefined);
 });

@@ -4,7 +4,8 @@
  */
 import { placedOrderForApi } from "../../../../market/changes/order-for-api.ts";
 import { spreadsTaxUnlikeGoods } from "../../../../market/money/allocation/payment-parts.ts";
-import type { OrderHistory, OrderRow } from "../../../../market/tables/rows.ts";
+import { currentReference } from "../../../../market/money/order-payment.ts";
+import type { OrderHistory } from "../../../../market/tables/rows.ts";
 import type { ViewContext } from "../../../http/writes/change-context.ts";
 
 const unnamedTaxParts =
@@ -13,10 +14,11 @@ const unnamedTaxParts =
 const unnamedPayment =
   'A hold was confirmed without a "reference", so its order has none. The reference that the buyer gave the hold is the order\'s "holdReference". Send the payment\'s id with each confirmation.';
 
-function warningsAbout(order: OrderRow): readonly string[] {
+function warningsAbout(history: OrderHistory): readonly string[] {
+  const { order } = history;
   const warnings: string[] = [];
   if (spreadsTaxUnlikeGoods(order)) warnings.push(unnamedTaxParts);
-  if (order.reference === undefined && order.details?.holdReference !== undefined)
+  if (order.details?.holdReference !== undefined && currentReference(history) === undefined)
     warnings.push(unnamedPayment);
   return warnings;
 }
@@ -27,7 +29,7 @@ export function placedOrderWithWarnings(
   secret: string | undefined,
 ): ReturnType<typeof placedOrderForApi> & { readonly warnings?: readonly string[] } {
   const shown = placedOrderForApi(history, renderer, secret);
-  const warnings = warningsAbout(history.order);
+  const warnings = warningsAbout(history);
   for (const warning of warnings) warnOnce(warning);
   return warnings.length === 0 ? shown : { ...shown, warnings };
 }
