@@ -652,7 +652,7 @@ longTest("restores keep movements with their method, also one that replaced a fa
     await shop.run(
       setPayment(order, `pi_${order}`),
       refund(order, 50),
-      command("record-payout", { order, purchase: [], outcome: "failed", amountMinor: 50 }),
+      command("record-payout", { order, purchase: [], outcome: "failed", amountMinor: 50, failedMinor: 50 }),
       { ...command("move-money", { order, amountMinor: -50, ...purchase }), by },
     );
   const changes = [shop.state.market.position];
