@@ -398,6 +398,17 @@ test("a refund that is left to the provider is not paid out as money", async (t)
   );
 });
 
+test("staff who may pay only a part of a refund are given two alternatives, not two steps", async (t) => {
+  const { shop, truth, staff } = await teapotOrder(t, "cash");
+  await truth.exchange("vase", "right");
+  await truth.refund(3_000);
+  await assert.rejects(
+    staff.recordMoney({ amountMinor: -3_000, method: "cash" }),
+    /Either enter at most €1000 here, .* or enter nothing here, .* of which nobody has paid any part, press “Correct”/,
+  );
+  assert.equal((await shop.ok("GET /reports/cash-book")).length, 1, "only the teapot's payment is booked");
+});
+
 test("the instruction to pay names the order", async (t) => {
   const { truth, staff } = await teapotOrder(t, "cash");
   await truth.refund(2_000);
