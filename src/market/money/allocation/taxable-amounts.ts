@@ -61,8 +61,7 @@ export function taxScopes(order: PricedLines, parts: readonly PaymentPart[]): re
   );
   const partsOfTax = taxLocator(order, parts);
   const scopes = taxesOf(order).map((tax, i) => {
-    const ofTax = entriesByTax.get(taxKey(tax)) ?? [];
-    const all = ofTax.map((entry) => ({ ...entry, on: partsOfTax(entry) }));
+    const all = (entriesByTax.get(taxKey(tax)) ?? []).map((entry) => ({ ...entry, on: partsOfTax(entry) }));
     const unstated = all.filter(({ taxableMinor }) => taxableMinor === undefined);
     const charges = unassigned
       .filter(({ line }) => unstated.some((each) => !each.on || (line !== undefined && each.line === line)))
