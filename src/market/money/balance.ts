@@ -178,6 +178,25 @@ const lastConfirmation = (states: States): number =>
   Math.max(0, ...outcomesOf(states).map((each) => (each.outcome === "settled" ? each.position : 0)));
 
 /**
+ * Whether a refund has turned out to be paid elsewhere after `position`. It has not, if staff have only paid refunds that
+ * were granted since, and for which the provider had no money left.
+ */
+function hasMarkedRefund(states: States, position: number): boolean {
+  const marks = states.flatMap((state) => {
+    const grantedSince = refundSteps(state)
+      .filter((step) => step.position > position && step.kind !== "reversal" && !step.corrects)
+      .map(({ refundId }) => refundId);
+    return eventsOfKind(state, "refund-corrected")
+      .filter((each) => each.position > position)
+      .filter(({ withdrawn, replacement }) => withdrawn?.paidElsewhere === false && replacement.paidElsewhere)
+      .map((each) => ({ at: each.position, isOlder: !grantedSince.includes(each.refundId) }));
+  });
+  if (marks.length === 0) return false;
+  const afterMarks = statesBefore(states, Math.max(...marks.map(({ at }) => at)) + 1);
+  return marks.some(({ isOlder }) => isOlder) || replayEntries(afterMarks).heldMinor > 0;
+}
+
+/**
  * What the provider had refunded when a program or staff last said that nothing was open. It is undefined if that is in
  * doubt now: a transfer has failed, a refund has turned out to be paid elsewhere, or a payment's id was replaced.
  */
@@ -188,12 +207,7 @@ export function providerRefundedAmount(states: States): number | undefined {
   const hasFailed = outcomesOf(states).some(
     (each) => each.position > position && (each.outcome === "failed" || each.cause === "late-failure"),
   );
-  const isPaidOtherwise = states
-    .flatMap((state) => eventsOfKind(state, "refund-corrected"))
-    .some(
-      (each) =>
-        each.position > position && each.withdrawn?.paidElsewhere === false && each.replacement.paidElsewhere,
-    );
+  const isPaidOtherwise = hasMarkedRefund(states, position);
   if (hasFailed || isPaidOtherwise || digestsOf(compared).some((digest) => !named.includes(digest)))
     return undefined;
   // A program sets a late refund off against a new charge, which the replay then shows as a debt.
