@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { balanceSentence, transferCaution, unpaidOf } from "../../src/ui/office/money-needs.ts";
+import { previewMovement } from "../../src/ui/office/record-money.ts";
 import { money, ObedientStaff } from "./obedient-staff.ts";
 import { openShop, TruePurchase, type Way } from "./true-books.ts";
 
@@ -417,6 +418,55 @@ test("the instruction to pay names the order", async (t) => {
   await truth.exchange("cup", "right");
   const afterExchange = await staff.recordMoney({ amountMinor: -2_600, method: "cash" });
   assert.match(afterExchange, new RegExp(`for order #${truth.orders.join(", #")} `));
+});
+
+test("whole refunds are recorded one at a time, and a part of one is a movement", async (t) => {
+  const { shop, truth, staff, assertEven } = await teapotOrder(t, "cash");
+  const pay = (minor: number) => staff.recordMoney({ amountMinor: -minor, method: "cash" });
+  for (const minor of [2_000, 500, 700]) await truth.refund(minor);
+  await assert.rejects(pay(3_200), /Enter €700 first, and then the other €2500\./);
+  for (const minor of [2_000, 700, 200, 300]) await pay(minor);
+  const { paidElsewhereMinor } = await shop.ok(`GET /orders/${truth.number}`);
+  assert.deepEqual([paidElsewhereMinor, (await staff.purchase()).movedMinor], [2_700, -500]);
+  await assertEven();
+});
+
+test("paying what the provider cannot keeps the record of what it has refunded", async (t) => {
+  const { shop, truth, staff, told, assertEven } = await teapotOrder(t, "cash", false);
+  await truth.exchange("vase", "right");
+  await truth.refund(2_000);
+  await staff.followAdvice({ pays: "cash" });
+  await truth.refund(3_000);
+  await staff.recordMoney({ amountMinor: -3_000, method: "cash" });
+  assert.equal((await shop.ok(`GET /orders/${truth.number}`)).paidElsewhereMinor, 3_000);
+  assert.deepEqual([await told(), (await staff.purchase()).providerRefundedMinor], ["", 2_000]);
+  await assertEven();
+});
+
+test("a reviewed entry for a whole refund is refused once a program has paid it", async (t) => {
+  const { shop, truth, staff } = await teapotOrder(t, "cash");
+  await truth.refund(2_000);
+  await truth.exchange("teapot", "cash");
+  const [purchase, first] = [await staff.purchase(), await shop.ok(`GET /orders/${truth.orders[0]}`)];
+  const entry = { amountMinor: -2_000, method: "cash" } as const;
+  const { save } = await previewMovement({ request: staff.request, money }, purchase, first, entry);
+  await truth.exchange("vase", "right");
+  await truth.payOut();
+  await assert.rejects(save(), /This purchase has had/);
+  assert.equal((await shop.ok(`GET /orders/${first.number}`)).paidElsewhereMinor, undefined);
+});
+
+test("the difference of an order that has movements is paid as a movement", async (t) => {
+  const { shop, truth, staff, assertEven } = await teapotOrder(t, "cash");
+  await truth.exchange("cup", "right");
+  await shop.ok(`POST /orders/${truth.number}/movements`, { amountMinor: -100, method: "cash" });
+  await shop.ok(`POST /orders/${truth.orders[0]}/movements`, {
+    amountMinor: 100,
+    method: "cash",
+    correction: true,
+  });
+  await staff.recordMoney({ amountMinor: -4_600, method: "cash" });
+  await assertEven();
 });
 
 test("staff are not told to refund what is missing of nothing", () => {

@@ -5,8 +5,9 @@
 import assert from "node:assert/strict";
 import { present } from "../../src/lib/assert.ts";
 import { type Advice, adviceFor, balanceSentence, type RemedyKind } from "../../src/ui/office/money-needs.ts";
-import { type Movement, plainRemedies, previewMovement } from "../../src/ui/office/money-remedies.ts";
+import { plainRemedies } from "../../src/ui/office/money-remedies.ts";
 import { type Api, type Order, RequestRefusedError, type SendRequest } from "../../src/ui/office/office.ts";
+import { type Movement, previewMovement } from "../../src/ui/office/record-money.ts";
 import { sum } from "./provider-books.ts";
 import type { TruePurchase } from "./true-books.ts";
 
@@ -84,14 +85,25 @@ export class ObedientStaff {
       "the remedy's order",
     );
     const tools = { request: this.request, money };
-    const { path, body, balance, message } = await previewMovement(tools, page.purchase, order, movement);
-    await this.request("POST", path, body);
+    const { balance, message, save } = await previewMovement(tools, page.purchase, order, movement);
+    await save();
     assert.deepEqual(balance, (await this.purchase()).balance, "the review");
     this.truth.owed += movement.amountMinor;
     this.done.add(
       movement.method === "chargeback" ? "chargeback" : movement.amountMinor > 0 ? "money in" : "money out",
     );
     return message;
+  }
+
+  /** Pays the buyer, in as many entries as the office asks for. */
+  async #payBack(due: number): Promise<void> {
+    const message = await this.recordMoney({ amountMinor: -due, method: "bank" }).catch(
+      (error: Error) => error.message,
+    );
+    const first = amountAfter("by itself. Enter", message);
+    if (first === undefined) return assert.equal(amountAfter("Now pay", message), due, message);
+    await this.#payBack(first);
+    await this.#payBack(due - first);
   }
 
   async settleByHand(): Promise<void> {
@@ -159,11 +171,7 @@ export class ObedientStaff {
     if (debt !== undefined) await this.#collect(page, debt, buyer);
     else if (due !== undefined && sentence.includes("chargeback") && buyer.chargebackBeyond !== undefined)
       await this.#recordChargeback(due, buyer.chargebackBeyond);
-    else if (due !== undefined)
-      assert.equal(
-        amountAfter("Now pay", await this.recordMoney({ amountMinor: -due, method: "bank" }, page)),
-        due,
-      );
+    else if (due !== undefined) await this.#payBack(due);
     else if (this.#hasProgram && remedyOf(page, "check-again")) await this.press("check-again");
     else if (remedyOf(page, "mark-refunded"))
       await this.press("mark-refunded", this.#matchProvider(sentence));

@@ -1,7 +1,7 @@
 /**
  * Puts a purchase's balance into words, and chooses the remedies that staff are offered. Only `balance` can establish a
  * debt, and so offer a remedy that pays or collects it. `need` says what is in doubt while the balance is unknown.
- * money-remedies.ts has the remedies' requests.
+ * money-remedies.ts and record-money.ts have the remedies' requests.
  */
 import { present, unreachable } from "../../lib/assert.ts";
 import { formatDateTime } from "./days.ts";
@@ -350,7 +350,7 @@ function targetOf(kind: RemedyKind, purchase: Purchase, orders: readonly Order[]
 }
 
 /** The refunds that the buyer is to get as money, oldest first. */
-const standingRefunds = (order: Order): readonly RefundRow[] =>
+export const standingRefunds = (order: Order): readonly RefundRow[] =>
   refundRows(order).filter((row) => row.refundMinor > 0 && !row.reversedAt && row.exchangedFor === undefined);
 
 /**

@@ -3,10 +3,11 @@ import type { JSX } from "preact";
 import { amountFieldText, type FormValues, noteFromForm, parseAmountField } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
 import { balanceSentence, transferCaution } from "./money-needs.ts";
-import { insteadOfText, type Method, methodLabels, previewMovement } from "./money-remedies.ts";
+import { insteadOfText, type Method, methodLabels } from "./money-remedies.ts";
 import { type Api, type OrderProps, useOffice } from "./office.ts";
 import { Receipt } from "./pieces.tsx";
 import { useFormValues } from "./purchase-form.tsx";
+import { previewMovement } from "./record-money.ts";
 import { Afterwards, readBalanceSentence } from "./review.tsx";
 
 export type PurchaseProps = OrderProps & { readonly purchase: Api["Purchase"] };
@@ -94,7 +95,7 @@ export function MovementDialog({
     if (formerMethod === method)
       throw new Error("Under “Method”, choose the right one, not the one that was entered.");
     const amountMinor = (direction === "in") === (mistake !== "entry") ? minor : -minor;
-    const { path, body, balance, message } = await previewMovement(office, purchase, order, {
+    const { balance, message, save } = await previewMovement(office, purchase, order, {
       amountMinor,
       method,
       ...(movementReference && { reference: movementReference }),
@@ -111,7 +112,7 @@ export function MovementDialog({
         <Afterwards sentence={balanceSentence({ ...purchase, balance }, office.money)} />,
       ],
       async run() {
-        await office.request("POST", path, body);
+        await save();
         return `${message} Afterwards: ${await readBalanceSentence(office, order.number)}`;
       },
     };

@@ -12,7 +12,7 @@ import {
 } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
 import { adviceFor, balanceSentence, unpaidOf, usesProvider } from "./money-needs.ts";
-import { chargeOf, checkFormerMethod, methodLabels } from "./money-remedies.ts";
+import { chargeOf, methodLabels } from "./money-remedies.ts";
 import {
   FormerMethodField,
   MovementDialog,
@@ -24,6 +24,7 @@ import { type Api, type Office, type Order, type Reply, useOffice, withQuery } f
 import { DescriptionList, orderLink, Receipt } from "./pieces.tsx";
 import { useFormValues } from "./purchase-form.tsx";
 import { orderReceipt } from "./receipt.ts";
+import { checkFormerMethod } from "./record-money.ts";
 import { Afterwards, checkHandOver, readBalanceSentence } from "./review.tsx";
 
 type Payment = NonNullable<Api["Purchase"]["payments"]>[number];

@@ -11,12 +11,13 @@ import {
   parseAmountField,
 } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
-import { checkFormerMethod, methodLabels } from "./money-remedies.ts";
+import { methodLabels } from "./money-remedies.ts";
 import { FormerMethodField, MovementReferenceField, toChoose } from "./movement-dialog.tsx";
 import { type Api, type OrderProps, useOffice } from "./office.ts";
 import { DataTable } from "./pieces.tsx";
 import { useFormValues } from "./purchase-form.tsx";
 import { breakdownRows } from "./receipt.ts";
+import { checkFormerMethod } from "./record-money.ts";
 import { netPayment, type RefundRequest, type RefundRow, refundRows } from "./refund-preview.ts";
 import { reviewRefund } from "./review.tsx";
 

@@ -184,6 +184,39 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
     },
   );
 
+  await t.test(
+    "money that pays a whole refund is recorded on it, once, and only while it is owed",
+    async () => {
+      const order = await invoice("Bowl", "hal");
+      await api("POST", `${order}/payment`, { paid: "elsewhere", movement: { method: "cash" } });
+      const swap = { return: [{ line: 0, quantity: 1 }], lines: [{ name: "Bowl", quantity: 1 }] };
+      const second = `orders/${(await api("POST", `${order}/exchange`, swap)).number}`;
+      await api("POST", `${second}/refunds`, { refundMinor: 800 });
+      const review = async (): Promise<void> => {
+        await open(second, "Record money", { Method: "by bank transfer", "Bank's reference": "TR 18" });
+        await press("Review");
+        await dialog.getByText("Afterwards: Nothing is owed.").waitFor();
+      };
+      await review();
+      // A colleague's entry on the other order leaves the revision of the refund's order as it is.
+      await api("POST", `${order}/movements`, { amountMinor: -100, method: "cash" });
+      await press("Record money");
+      await dialog.getByRole("alert").waitFor();
+      await api("POST", `${order}/movements`, { amountMinor: 100, method: "cash", correction: true });
+      await review();
+      await page.route("**/refunds/correct", (route) => route.fetch().then(() => route.abort()), {
+        times: 1,
+      });
+      await press("Record money");
+      await dialog.getByText("It is not known whether this was done").waitFor();
+      await press("Record money");
+      await told(/Now pay €8\.00 for order .* by bank transfer\. Afterwards: Nothing is owed\./);
+      assert.equal((await api("GET", second)).paidElsewhereMinor, 800);
+      await reopenOffice(page, "/cash", secret);
+      await page.getByRole("row", { name: /Refund.*TR 18 Bank.*-€8\.00/ }).waitFor();
+    },
+  );
+
   await t.test("closing a dialog whose reply was lost leaves a warning", async () => {
     await open(await invoice("Bowl", "fay"), "Record money", { Method: "in cash" });
     await press("Review");
