@@ -920,6 +920,8 @@ export interface components {
             /** @description The total paid for this order so far, which must not exceed what the order costs. You can send it only with `paid: elsewhere` or with a `reference`. It replaces any amount that you stated earlier. If you record a payment and have never stated an amount, the order counts as fully paid. */
             readonly amountMinor?: number;
             readonly movement?: components["schemas"]["MovementMethod"];
+            /** @description The `version` that the purchase (the order with its exchanges) had when you read it. */
+            readonly version?: number;
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
             /** @description Your reason for the change. The change feed shows this note. */
@@ -1595,6 +1597,8 @@ export interface components {
             readonly reallocate?: boolean;
             /** @description Suppose that you refund 5.00 of a mug's price of 12.50. The buyer later returns the mug, and gets the other 7.50. If you then correct the 5.00 to 1.00, the buyer is 4.00 short, so Bazaar adds a refund of 4.00. If this field is true, such an added refund counts as paid outside the payment provider. Default: false. */
             readonly freedPaidElsewhere?: boolean;
+            /** @description The `version` that the purchase (the order with its exchanges) had when you read it. */
+            readonly version?: number;
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
             /** @description Your reason for the change. The change feed shows this note. */

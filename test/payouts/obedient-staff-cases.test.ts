@@ -436,10 +436,62 @@ test("paying what the provider cannot keeps the record of what it has refunded",
   await truth.exchange("vase", "right");
   await truth.refund(2_000);
   await staff.followAdvice({ pays: "cash" });
-  await truth.refund(3_000);
+  await truth.refund(300);
+  await truth.correctRefund(300, 3_000);
   await staff.recordMoney({ amountMinor: -3_000, method: "cash" });
   assert.equal((await shop.ok(`GET /orders/${truth.number}`)).paidElsewhereMinor, 3_000);
   assert.deepEqual([await told(), (await staff.purchase()).providerRefundedMinor], ["", 2_000]);
+  await assertEven();
+});
+
+test("a confirmed card refund is never marked, and marking it by hand puts the confirmation in doubt", async (t) => {
+  const { truth, staff } = await teapotOrder(t, "cash", false);
+  await truth.exchange("vase", "right");
+  await truth.refund(2_000);
+  await staff.followAdvice({ pays: "cash" });
+  await truth.refund(5_000);
+  await staff.recordMoney({ amountMinor: -2_000, method: "cash" });
+  assert.partialDeepStrictEqual(await staff.purchase(), { movedMinor: -2_000, providerRefundedMinor: 2_000 });
+  await truth.unmarked[0]?.mark();
+  assert.equal((await staff.purchase()).providerRefundedMinor, undefined);
+});
+
+test("of two entries for one debt on different orders, only the first is saved", async (t) => {
+  for (const credit of ["refund", "difference"])
+    for (const amounts of [
+      [100, 4_600],
+      [4_600, 100],
+    ]) {
+      const { shop, truth, staff } = await teapotOrder(t, "cash");
+      await truth.exchange(credit === "refund" ? "teapot" : "cup");
+      if (credit === "refund") await truth.refund(4_600);
+      const [purchase, first] = [await staff.purchase(), await shop.ok(`GET /orders/${truth.orders[0]}`)];
+      const saves = [];
+      for (const minor of amounts) {
+        const entry = { amountMinor: -minor, method: "cash" } as const;
+        const { path, body } = await previewMovement(
+          { request: staff.request, money },
+          purchase,
+          first,
+          entry,
+        );
+        assert.equal(path.endsWith("movements"), minor === 100);
+        saves.push(() => shop.send(`POST /${path}`, body));
+      }
+      const reasons = [];
+      for (const save of saves) reasons.push((await save()).error?.reason);
+      assert.deepEqual(reasons, [undefined, "purchase-changed"], `${credit} ${amounts}`);
+    }
+});
+
+test("a buyer's debt stays listed when a program cannot find their erased payment", async (t) => {
+  const { truth, staff, told, assertEven } = await teapotOrder(t, "right");
+  await truth.exchange("vase", "unpaid");
+  await truth.erase();
+  assert.equal((await truth.payOut()).reason, "no-payment");
+  assert.match(await told(), /^The buyer owes €2000\. \[Record money\]/);
+  await staff.followAdvice({ pays: "cash" });
+  await truth.payOut();
   await assertEven();
 });
 
@@ -449,10 +501,10 @@ test("a reviewed entry for a whole refund is refused once a program has paid it"
   await truth.exchange("teapot", "cash");
   const [purchase, first] = [await staff.purchase(), await shop.ok(`GET /orders/${truth.orders[0]}`)];
   const entry = { amountMinor: -2_000, method: "cash" } as const;
-  const { save } = await previewMovement({ request: staff.request, money }, purchase, first, entry);
+  const { path, body } = await previewMovement({ request: staff.request, money }, purchase, first, entry);
   await truth.exchange("vase", "right");
   await truth.payOut();
-  await assert.rejects(save(), /This purchase has had/);
+  await assert.rejects(staff.request("POST", path, body), /This purchase has changed/);
   assert.equal((await shop.ok(`GET /orders/${first.number}`)).paidElsewhereMinor, undefined);
 });
 
@@ -466,6 +518,7 @@ test("the difference of an order that has movements is paid as a movement", asyn
     correction: true,
   });
   await staff.recordMoney({ amountMinor: -4_600, method: "cash" });
+  assert.equal((await staff.purchase()).movedMinor, -4_600);
   await assertEven();
 });
 

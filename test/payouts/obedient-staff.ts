@@ -85,8 +85,8 @@ export class ObedientStaff {
       "the remedy's order",
     );
     const tools = { request: this.request, money };
-    const { balance, message, save } = await previewMovement(tools, page.purchase, order, movement);
-    await save();
+    const { path, body, balance, message } = await previewMovement(tools, page.purchase, order, movement);
+    await this.request("POST", path, body);
     assert.deepEqual(balance, (await this.purchase()).balance, "the review");
     this.truth.owed += movement.amountMinor;
     this.done.add(

@@ -5,7 +5,7 @@
 import { choice, constant, flag, optional, type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { refundCorrected } from "../../market/changes/event-changes.ts";
-import { affectsNoItems, command } from "../../market/core/command.ts";
+import { affectsNoItems, command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import type { BalanceStep } from "../../market/money/allocation/order-balances.ts";
 import {
@@ -14,6 +14,7 @@ import {
   refundableAmount,
   refundSteps,
 } from "../../market/money/order-amounts.ts";
+import { purchaseOrdersMax } from "../../market/money/purchase.ts";
 import { RefundAllocator } from "../../market/money/refund-allocator.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { loadOrderState, recordEvent, type Transaction } from "../../market/state/transaction.ts";
@@ -21,7 +22,7 @@ import { type RefundTarget, refundableParts, refundTarget } from "../../market/t
 import { paidElsewhereField } from "../../market/tables/refund-allocation.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { orderFields } from "../../market/values/field-codecs.ts";
-import { allocationsSince } from "../../market/versions.ts";
+import { allocationsSince, safeDefaultsSince } from "../../market/versions.ts";
 import {
   afterCancellationField,
   checkEventLimit,
@@ -31,6 +32,7 @@ import {
   namedRefundRefusals,
 } from "./amendments.ts";
 import { ifRevisionField } from "./if-revision.ts";
+import { foundOrders, loadPurchase, purchaseChanged, purchaseCommandDefaults } from "./payouts.ts";
 import { refundTooLarge, toOrderStateReply } from "./replies.ts";
 
 /** What the request leaves out stays as it was, except that the amount of a reversed refund becomes its debt. */
@@ -46,6 +48,9 @@ const correctionBody = {
   ...paidElsewhereField(64),
   reallocate: optional(256, constant(true)),
   ...ifRevisionField,
+  /** The `purchaseVersion` that the caller saw. It comes with the purchase's orders, which the front-end looks up. */
+  purchaseVersion: optional(512, varint()),
+  purchase: excludeFromRetryHash(optional(1024, foundOrders(purchaseOrdersMax))),
 };
 type CorrectionRequest = RecordOf<typeof correctionBody>;
 
@@ -130,13 +135,17 @@ const correctRefund = command({
   ...eventCommandDefaults,
   kind: "correct-refund",
   code: 243,
-  since: allocationsSince,
+  since: ({ purchase, purchaseVersion }) =>
+    (purchase ?? purchaseVersion) === undefined ? allocationsSince : safeDefaultsSince,
   body: correctionBody,
+  loads: ({ order, purchase = [] }) => purchaseCommandDefaults.loads({ order, purchase }),
+  work: ({ order, purchase = [] }) => purchaseCommandDefaults.work({ order, purchase }),
   affects: affectsNoItems,
   refusals: [
     ...namedRefundRefusals,
     refundTooLarge,
     lineNotFound,
+    purchaseChanged,
     refusal("already-corrected", 203, { refundId: varint(), correctedBy: varint() }),
     refusal("refund-has-no-part", 204, {}),
   ],
@@ -144,6 +153,9 @@ const correctRefund = command({
   decide(transaction, request) {
     const state = loadOrderState(transaction, request.order);
     if (state === undefined) return { reason: "order-not-found", order: request.order } as const;
+    const { purchase = [], purchaseVersion } = request;
+    if (purchaseVersion !== undefined && loadPurchase(transaction, { ...request, purchase }).reason)
+      return { reason: "purchase-changed" } as const;
     return checkEventLimit(state, "refund-corrected") ?? decideCorrection(transaction, state, request);
   },
   describe: ({ order, refundId }) => `correct refund ${refundId} of order ${order}`,

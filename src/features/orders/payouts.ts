@@ -77,13 +77,15 @@ export const purchaseBody = {
 };
 type PurchaseRequest = RecordOf<typeof purchaseBody>;
 
+export const purchaseChanged = refusal("purchase-changed", 72, {});
+
 export const purchaseCommandDefaults = {
   ...eventCommandDefaults,
   since: connectorsSince,
   loads: ({ order, purchase }: PurchaseRequest) => ({ orders: [order, ...purchase] }),
   work: ({ purchase }: PurchaseRequest) => unknownLinesWork * Math.max(1, purchase.length),
   affects: affectsNoItems,
-  refusals: [missingOrCancelledRefusals[0], tooManyEvents, refusal("purchase-changed", 72, {})],
+  refusals: [missingOrCancelledRefusals[0], tooManyEvents, purchaseChanged],
 } as const;
 
 export const paymentNotApplicable = refusal("payment-not-applicable", 73, {

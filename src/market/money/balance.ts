@@ -3,13 +3,14 @@
  * show this answer, and compute none of their own. docs/build/payouts.md#who-owes-whom has examples.
  */
 import type { OrderNumber } from "../../lib/units.ts";
-import { eventsOfKind } from "../tables/order-events.ts";
+import { eventsOfKind, type OrderEvent } from "../tables/order-events.ts";
 import type { OrderState } from "../tables/rows.ts";
 import { sum } from "./allocation/line-shares.ts";
 import { refundSteps } from "./order-amounts.ts";
 import {
   chargedAmount,
   currentDigest,
+  currentReference,
   droppedSharerOf,
   movementsOf,
   paymentAmount,
@@ -177,23 +178,30 @@ const outcomesOf = (states: States) => states.flatMap((state) => eventsOfKind(st
 const lastConfirmation = (states: States): number =>
   Math.max(0, ...outcomesOf(states).map((each) => (each.outcome === "settled" ? each.position : 0)));
 
+/** The ids of the order's refunds that were first granted after `position`, and of their replacements. */
+function refundsGrantedAfter(state: OrderState, position: number): ReadonlySet<number> {
+  const ids = new Set<number>();
+  for (const { kind, refundId, corrects, position: at } of refundSteps(state))
+    if (kind !== "reversal" && (corrects === undefined ? at > position : ids.has(corrects)))
+      ids.add(refundId);
+  return ids;
+}
+
 /**
- * Whether a refund has turned out to be paid elsewhere after `position`. It has not, if staff have only paid refunds that
- * were granted since, and for which the provider had no money left.
+ * Whether the confirmation at `position` is in doubt because a refund has since been marked as paid elsewhere. A later
+ * refund for which the provider had no money left casts no doubt, because only staff could pay it.
  */
-function hasMarkedRefund(states: States, position: number): boolean {
+function isDoubtedByMark(states: States, position: number): boolean {
   const marks = states.flatMap((state) => {
-    const grantedSince = refundSteps(state)
-      .filter((step) => step.position > position && step.kind !== "reversal" && !step.corrects)
-      .map(({ refundId }) => refundId);
+    const later = refundsGrantedAfter(state, position);
     return eventsOfKind(state, "refund-corrected")
       .filter((each) => each.position > position)
       .filter(({ withdrawn, replacement }) => withdrawn?.paidElsewhere === false && replacement.paidElsewhere)
-      .map((each) => ({ at: each.position, isOlder: !grantedSince.includes(each.refundId) }));
+      .map((each) => ({ at: each.position, wasConfirmed: !later.has(each.refundId) }));
   });
   if (marks.length === 0) return false;
   const afterMarks = statesBefore(states, Math.max(...marks.map(({ at }) => at)) + 1);
-  return marks.some(({ isOlder }) => isOlder) || replayEntries(afterMarks).heldMinor > 0;
+  return marks.some(({ wasConfirmed }) => wasConfirmed) || replayEntries(afterMarks).heldMinor > 0;
 }
 
 /**
@@ -207,7 +215,7 @@ export function providerRefundedAmount(states: States): number | undefined {
   const hasFailed = outcomesOf(states).some(
     (each) => each.position > position && (each.outcome === "failed" || each.cause === "late-failure"),
   );
-  const isPaidOtherwise = hasMarkedRefund(states, position);
+  const isPaidOtherwise = isDoubtedByMark(states, position);
   if (hasFailed || isPaidOtherwise || digestsOf(compared).some((digest) => !named.includes(digest)))
     return undefined;
   // A program sets a late refund off against a new charge, which the replay then shows as a debt.
@@ -240,11 +248,25 @@ function reportedDebt({ outcome, amountMinor }: Outcome): number | undefined {
   return outcome === "shortfall" ? amountMinor : -amountMinor;
 }
 
+/** The latest outcome that says something. A program cannot find a payment whose id is erased, whatever is owed. */
+function latestFinding(states: States): Outcome | undefined {
+  const erasedAt = Math.min(
+    ...states
+      .filter((state) => receivedByProvider(state) > 0 && currentReference(state) === undefined)
+      .flatMap((state) => eventsOfKind(state, "payment-erased").map(({ position }) => position)),
+  );
+  const isInformative = (event: OrderEvent): boolean =>
+    event.kind !== "payout-recorded" || event.cause !== "no-payment" || event.position < erasedAt;
+  return latestOutcome(
+    states.map((state) => ({ ...state, events: state.events?.filter(isInformative) ?? [] })),
+  );
+}
+
 /** `isShared` says whether an order of another purchase names one of this purchase's payments. */
 export function balanceOf(purchase: PurchaseOrders, isShared: boolean): Balance {
   const { states, missingOrders } = purchase;
   if (states[0]?.order.side === "sell") return nobody;
-  const [settlement, payout] = [lastSettlementByHand(states), latestOutcome(states)];
+  const [settlement, payout] = [lastSettlementByHand(states), latestFinding(states)];
   if (settlement !== undefined)
     return settlement.position > lastMoneyChange(states) && payout?.reason !== "late-failure"
       ? nobody

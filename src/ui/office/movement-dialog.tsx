@@ -95,7 +95,7 @@ export function MovementDialog({
     if (formerMethod === method)
       throw new Error("Under “Method”, choose the right one, not the one that was entered.");
     const amountMinor = (direction === "in") === (mistake !== "entry") ? minor : -minor;
-    const { balance, message, save } = await previewMovement(office, purchase, order, {
+    const { path, body, balance, message } = await previewMovement(office, purchase, order, {
       amountMinor,
       method,
       ...(movementReference && { reference: movementReference }),
@@ -112,7 +112,7 @@ export function MovementDialog({
         <Afterwards sentence={balanceSentence({ ...purchase, balance }, office.money)} />,
       ],
       async run() {
-        await save();
+        await office.request("POST", path, body);
         return `${message} Afterwards: ${await readBalanceSentence(office, order.number)}`;
       },
     };

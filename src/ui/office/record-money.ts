@@ -2,7 +2,7 @@
 import { unpaidOf } from "./money-needs.ts";
 import { type Method, methodLabels } from "./money-remedies.ts";
 import { type Api, type Office, type Order, RequestRefusedError, withQuery } from "./office.ts";
-import { refundsOfAmount, type WholeRefund } from "./whole-refunds.ts";
+import { refundsOfAmount } from "./whole-refunds.ts";
 
 type Purchase = Api["Purchase"];
 type Tools = Pick<Office, "request" | "money">;
@@ -93,57 +93,50 @@ export async function checkFormerMethod(
   });
 }
 
-const readOrder = async ({ request }: Tools, number: number): Promise<Order> =>
-  (await request<Order>("GET", `orders/${number}`)).data;
-
 /** A request that the market would accept, and the balance that it would leave. */
 interface Entry {
+  readonly path: string;
+  readonly body: object;
   readonly balance: Order["balance"];
-  save(): Promise<unknown>;
 }
 
-async function previewEntry({ request }: Tools, path: string, body: object): Promise<Entry> {
+/** The purchase's version makes sure that of two entries for one debt, the market accepts only the first. */
+async function previewEntry(
+  { request }: Tools,
+  { version }: Purchase,
+  path: string,
+  fields: object,
+): Promise<Entry> {
+  const body = { ...fields, version };
   const { data } = await request<Order>("POST", `${path}?dryRun=true`, body);
-  return { balance: data.balance, save: () => request("POST", path, body) };
-}
-
-/** Returns the refund that this money pays whole, if there is one. Throws if it pays several. */
-async function findPaidRefund(
-  tools: Tools,
-  purchase: Purchase,
-  paidMinor: number,
-): Promise<WholeRefund | undefined> {
-  // Within this limit the provider should hold nothing, with or without the mark, so no transfer can race it.
-  if (paidMinor > -(purchase.providerBalanceMinor ?? 0)) return undefined;
-  const orders = await Promise.all(purchase.orders.map((number) => readOrder(tools, number)));
-  const [first, second] = refundsOfAmount(paidMinor, purchase, orders);
-  if (first === undefined || second === undefined) return first;
-  throw new Error(
-    `Each refund is recorded by itself. Enter ${tools.money(first.amountMinor)} first, and then the other ${tools.money(paidMinor - first.amountMinor)}. You can pay them together afterwards.`,
-  );
+  return { path, body, balance: data.balance };
 }
 
 /**
- * A mark's precondition covers only its order, so `checkPurchase` runs before it is sent. Returns undefined if the
- * order takes further money only as movements.
+ * Returns the entry that marks a refund as paid elsewhere, if this money pays exactly that refund, and its order takes
+ * the mark. Throws if the money pays several refunds.
  */
-async function previewMark(
+async function previewWholeRefund(
   tools: Tools,
-  { order: { number, revision }, route, body }: WholeRefund,
-  { method, reference, note }: Movement,
-  checkPurchase: () => Promise<unknown>,
+  purchase: Purchase,
+  { amountMinor, method, reference, note }: Movement,
 ): Promise<Entry | undefined> {
-  const mark = { ...body, movement: { method, reference }, note, ifRevision: revision ?? 0 };
-  const entry = await previewEntry(tools, `orders/${number}/${route}`, mark).catch((error: unknown) => {
-    if (!isRefusal(error, "payment-not-applicable")) throw error;
+  // A negative `providerBalanceMinor` is what the provider cannot pay. Marking more could race a program's transfer.
+  if (amountMinor < (purchase.providerBalanceMinor ?? 0)) return undefined;
+  const orders = await Promise.all(
+    purchase.orders.map(async (number) => (await tools.request<Order>("GET", `orders/${number}`)).data),
+  );
+  const [first, second] = refundsOfAmount(-amountMinor, purchase, orders);
+  if (first === undefined) return undefined;
+  if (second !== undefined)
+    throw new Error(
+      `Each refund is recorded by itself. Enter ${tools.money(first.amountMinor)} first, and then the other ${tools.money(-amountMinor - first.amountMinor)}.`,
+    );
+  const fields = { ...first.body, movement: { method, reference }, note };
+  return await previewEntry(tools, purchase, first.path, fields).catch((error: unknown) => {
+    if (isRefusal(error, "payment-not-applicable") || isRefusal(error, "too-many-changes")) return undefined;
+    throw error;
   });
-  if (entry === undefined) return undefined;
-  const save = async (): Promise<unknown> => {
-    // If the order has changed, the market refuses the mark, or repeats the reply that an earlier attempt has lost.
-    if ((await readOrder(tools, number)).revision === revision) await checkPurchase();
-    return await entry.save();
-  };
-  return { ...entry, save };
 }
 
 /** Chooses the request that records this money, and asks the market what it would leave. Throws an error to show to the user. */
@@ -153,16 +146,16 @@ export async function previewMovement(
   order: Order,
   movement: Movement,
 ): Promise<Entry & { readonly message: string }> {
-  const preview = () =>
-    previewEntry(tools, `orders/${order.number}/movements`, { ...movement, version: purchase.version });
-  const entry = await preview().catch(async (error: unknown) => {
-    if (!isRefusal(error, "movement-refused")) throw error;
-    throw new Error(await refusalText(tools, order, movement, error.details as object));
-  });
+  // Only a movement is limited to what is owed, so its dry run comes first in any case.
+  const entry = await previewEntry(tools, purchase, `orders/${order.number}/movements`, movement).catch(
+    async (error: unknown) => {
+      if (!isRefusal(error, "movement-refused")) throw error;
+      throw new Error(await refusalText(tools, order, movement, error.details as object));
+    },
+  );
   const { amountMinor, method, correction, formerMethod } = movement;
   const isPaidBack = amountMinor < 0 && !correction && !formerMethod;
-  const refund = isPaidBack ? await findPaidRefund(tools, purchase, -amountMinor) : undefined;
-  const mark = refund && (await previewMark(tools, refund, movement, preview));
+  const mark = isPaidBack ? await previewWholeRefund(tools, purchase, movement) : undefined;
   // Staff pay last, because until the debt is recorded as paid, a program may pay it too.
   const payment = ` Now pay ${tools.money(-amountMinor)} for order #${purchase.orders.join(", #")} ${methodLabels[method]}.`;
   return {

@@ -56,6 +56,12 @@ export function refundRows(order: Order): readonly RefundRow[] {
   return rows.filter((row) => row.refundId).sort((a, b) => a.refundId - b.refundId);
 }
 
+/** The refund as it was before all its corrections. */
+export function originalOf(rows: readonly RefundRow[], row: RefundRow): RefundRow {
+  const earlier = rows.find(({ refundId }) => refundId === row.corrects);
+  return earlier ? originalOf(rows, earlier) : row;
+}
+
 /** The amount paid for the order minus all refunds, in the currency's smallest unit. */
 export const netPayment = ({ totalMinor, grandTotalMinor = totalMinor, refundedMinor = 0 }: Order): number =>
   grandTotalMinor - refundedMinor;

@@ -18,7 +18,7 @@ import { DataTable } from "./pieces.tsx";
 import { useFormValues } from "./purchase-form.tsx";
 import { breakdownRows } from "./receipt.ts";
 import { checkFormerMethod } from "./record-money.ts";
-import { netPayment, type RefundRequest, type RefundRow, refundRows } from "./refund-preview.ts";
+import { netPayment, originalOf, type RefundRequest, type RefundRow, refundRows } from "./refund-preview.ts";
 import { reviewRefund } from "./review.tsx";
 
 /** A refund's own dialog has a field for its reference, which the cash book shows too. */
@@ -126,12 +126,6 @@ export function RefundDialog(
       <NoteField />
     </DialogButton>
   );
-}
-
-/** The refund as it was before all its corrections. */
-function originalOf(rows: readonly RefundRow[], row: RefundRow): RefundRow {
-  const earlier = rows.find(({ refundId }) => refundId === row.corrects);
-  return earlier ? originalOf(rows, earlier) : row;
 }
 
 export function CorrectDialog({

@@ -5,37 +5,50 @@
  */
 import { standingRefunds } from "./money-needs.ts";
 import type { Api, Order } from "./office.ts";
+import { originalOf, refundRows } from "./refund-preview.ts";
 
 /** A refund or an exchange's negative difference, with the request that marks it as paid elsewhere. */
-export interface WholeRefund {
-  readonly order: Order;
+interface WholeRefund {
+  /** When it was first granted. */
+  readonly at: string;
   readonly amountMinor: number;
-  readonly route: "payment" | "refunds/correct";
+  readonly path: string;
   readonly body: object;
 }
 
 function unmarkedRefunds(order: Order, { payments = [] }: Api["Purchase"]): readonly WholeRefund[] {
+  const [{ number }, rows] = [order, refundRows(order)];
   const differences = payments
-    .filter((each) => each.order === order.number && each.amountMinor < 0 && each.paid !== "elsewhere")
-    .map(
-      ({ amountMinor }): WholeRefund => ({
-        order,
-        amountMinor: -amountMinor,
-        route: "payment",
-        body: { paid: "elsewhere" },
-      }),
-    );
+    .filter((each) => each.order === number && each.amountMinor < 0 && each.paid !== "elsewhere")
+    .map(({ amountMinor }) => ({
+      at: order.at,
+      amountMinor: -amountMinor,
+      path: `orders/${number}/payment`,
+      body: { paid: "elsewhere" },
+    }));
   const refunds = standingRefunds(order)
     .filter(({ paidElsewhere }) => !paidElsewhere)
-    .map(
-      ({ refundId, refundMinor }): WholeRefund => ({
-        order,
-        amountMinor: refundMinor,
-        route: "refunds/correct",
-        body: { refundId, paidElsewhere: true },
-      }),
-    );
+    .map((row) => ({
+      at: originalOf(rows, row).at ?? order.at,
+      amountMinor: row.refundMinor,
+      path: `orders/${number}/refunds/correct`,
+      body: { refundId: row.refundId, paidElsewhere: true },
+    }));
   return [...differences, ...refunds];
+}
+
+/** The unmarked refunds, newest first, without the oldest ones, which the provider is known to have paid in whole or in part. */
+function openRefunds(purchase: Api["Purchase"], orders: readonly Order[]): readonly WholeRefund[] {
+  let paidMinor = purchase.providerRefundedMinor ?? 0;
+  return orders
+    .flatMap((order) => unmarkedRefunds(order, purchase))
+    .sort((a, b) => Date.parse(a.at) - Date.parse(b.at))
+    .filter(({ amountMinor }) => {
+      const isOpen = paidMinor <= 0;
+      paidMinor -= amountMinor;
+      return isOpen;
+    })
+    .reverse();
 }
 
 /**
@@ -47,7 +60,7 @@ export function refundsOfAmount(
   purchase: Api["Purchase"],
   orders: readonly Order[],
 ): readonly WholeRefund[] {
-  const refunds = orders.flatMap((order) => unmarkedRefunds(order, purchase)).reverse();
+  const refunds = openRefunds(purchase, orders);
   for (const start of refunds.keys()) {
     const chosen: WholeRefund[] = [];
     let restMinor = amountMinor;

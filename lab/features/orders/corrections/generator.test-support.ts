@@ -1,6 +1,7 @@
 /** Generates random corrections of refunds, for property tests. */
 import * as fc from "fast-check";
 import type { corrections } from "../../../../src/features/orders/corrections.ts";
+import { orderNumber } from "../../../../src/lib/units.ts";
 import { type CommandGenerator, earlyOrderNumber, requestId } from "../../generator.test-support.ts";
 
 const whatIsRight = fc.oneof(
@@ -8,6 +9,11 @@ const whatIsRight = fc.oneof(
   fc.constantFrom({ refundMinor: 0 }, { paidElsewhere: true, reference: "re-2" }, { of: "order" } as const, {
     line: 1,
   }),
+  fc.nat(30).map((purchaseVersion) => ({
+    paidElsewhere: true,
+    purchase: [orderNumber(0), orderNumber(1)],
+    purchaseVersion,
+  })),
 );
 
 export const generator: CommandGenerator<typeof corrections> = {

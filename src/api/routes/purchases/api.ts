@@ -3,11 +3,9 @@
 import { payoutSettings } from "../../../features/orders/operation.ts";
 import { purchaseForApi, referencesBeforeCorrections } from "../../../features/orders/shown-purchase.ts";
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
-import type { OrderNumber } from "../../../lib/units.ts";
 import { bookedSign } from "../../../market/money/order-payment.ts";
-import { latestOutcome, numbersOf, type PurchaseOrders } from "../../../market/money/purchase.ts";
+import { latestOutcome, numbersOf } from "../../../market/money/purchase.ts";
 import { bookedMethods } from "../../../market/tables/order-events.ts";
-import { TableReads } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { failureResponder } from "../../http/handler-failure.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
@@ -19,11 +17,11 @@ import {
   respondProblem,
 } from "../../http/request/http-context.ts";
 import { orderNotFound, problem, readTimedOut } from "../../http/request/problem.ts";
-import { type Call, route, submit } from "../../http/route.ts";
+import { route, submit } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import { boolean, data, integer, page, reply, string, stringEnum } from "../../http/schemas/replies.ts";
 import { orderPathParameter } from "../orders/fields/schemas.ts";
-import { readPurchase, readSharers } from "../orders/reading/read-purchase.ts";
+import { readSharers, withPurchase } from "../orders/reading/read-purchase.ts";
 import { orderChangeCounter, orderRouteOptions } from "../orders/refunds/amendments-api.ts";
 import { dryRunQuery, submitOrDryRun } from "../orders/refunds/dry-run.ts";
 import { readBookedAmount } from "../reports/read-cash-book.ts";
@@ -36,16 +34,6 @@ import {
   purchaseReply,
   settlementBody,
 } from "./schemas.ts";
-
-/** Reads the purchase of the order in the path. It has no orders if that order does not exist. */
-function withPurchase(
-  call: Call<OrderNumber, unknown, unknown>,
-  use: (purchase: PurchaseOrders, reads: TableReads) => void | Promise<void>,
-): void {
-  void TableReads.open(call.context)
-    .then(async (reads) => await use(await readPurchase(reads, call.parameter), reads))
-    .catch(failureResponder(call, readTimedOut));
-}
 
 const staffMakeRefunds = problem(
   "forbidden",
@@ -117,11 +105,12 @@ export const api = featureApi({
       changes: { commands: ["set-payment"], counter: orderChangeCounter },
       handle: (call) =>
         withPurchase(call, async (found, reads) => {
-          const { note: _, movement: __, ...payment } = call.body;
+          const { note: _, movement: __, version, ...payment } = call.body;
           const orders = {
             order: call.parameter,
             purchase: numbersOf(found.states),
             sharers: await readSharers(reads, found),
+            ...(version !== undefined && { purchaseVersion: version }),
           };
           submitOrDryRun(call, { kind: "set-payment", ...orders, ...payment });
         }),

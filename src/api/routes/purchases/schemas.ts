@@ -22,7 +22,7 @@ import {
   stringEnum,
   timestamp,
 } from "../../http/schemas/replies.ts";
-import { orderChangeFields } from "../orders/fields/if-revision.ts";
+import { orderChangeFields, purchaseVersionField as version } from "../orders/fields/if-revision.ts";
 import { methodFields, movementField } from "../orders/fields/movement-fields.ts";
 import { balanceReply } from "../orders/fields/schemas.ts";
 
@@ -202,6 +202,7 @@ export const paymentBody = annotate(
         ),
       ),
       ...movementField,
+      version: optional(version),
       ...orderChangeFields,
     }),
     (body) => {
@@ -230,11 +231,6 @@ export const paymentBody = annotate(
     },
     examples: [{ paid: "elsewhere" }],
   },
-);
-
-const version = describe(
-  "The `version` that the purchase (the order with its exchanges) had when you read it.",
-  integerIn(0),
 );
 
 export const settlementBody = annotate(object("a settlement", { version, ...orderChangeFields }), {

@@ -1,4 +1,4 @@
-/** The field `ifRevision` of the requests that change an order, and its refusal. */
+/** The preconditions of the requests that change an order, and the refusal of `ifRevision`. */
 import type { Refusal } from "../../../../app/schema.ts";
 import type { RevisionKind } from "../../../../market/changes/order-revision.ts";
 import { noteField } from "../../../http/route.ts";
@@ -17,6 +17,11 @@ export const orderChangeFields = {
   ),
   ...noteField,
 };
+
+export const purchaseVersionField = describe(
+  "The `version` that the purchase (the order with its exchanges) had when you read it.",
+  integerIn(0),
+);
 
 /** The part of a request's body that goes into its command. */
 export const preconditionOf = ({ ifRevision }: { readonly ifRevision?: number }) =>

@@ -13,7 +13,10 @@ import {
   sharersMax,
 } from "../../../../market/money/purchase.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
-import type { TableReads } from "../../../http/exports/table-reads.ts";
+import { TableReads } from "../../../http/exports/table-reads.ts";
+import { failureResponder } from "../../../http/handler-failure.ts";
+import { readTimedOut } from "../../../http/request/problem.ts";
+import type { Call } from "../../../http/route.ts";
 
 /**
  * Leaves out what happened after the reads began, so that orders that are read one by one show the same moment.
@@ -75,3 +78,13 @@ export async function readSharers(
 
 export const readBalance = async (reads: TableReads, purchase: PurchaseOrders): Promise<Balance> =>
   balanceOf(purchase, (await readSharers(reads, purchase)).length > 0);
+
+/** Reads the purchase of the order in the path. It has no orders if that order does not exist. */
+export function withPurchase(
+  call: Call<OrderNumber, unknown, unknown>,
+  use: (purchase: PurchaseOrders, reads: TableReads) => void | Promise<void>,
+): void {
+  void TableReads.open(call.context)
+    .then(async (reads) => await use(await readPurchase(reads, call.parameter), reads))
+    .catch(failureResponder(call, readTimedOut));
+}

@@ -1,6 +1,7 @@
 /** The HTTP routes that amend an order: refunds without goods, their corrections, and changes of its metadata. */
 
 import { eventsOfKindMax } from "../../../../features/orders/amendments.ts";
+import { numbersOf } from "../../../../market/money/purchase.ts";
 import { refundableParts } from "../../../../market/tables/order-events.ts";
 import { metadataLimits } from "../../../../market/values/metadata.ts";
 import { featureApi } from "../../../http/feature-api.ts";
@@ -18,10 +19,11 @@ import {
 } from "../../../http/schemas/reader.ts";
 import { data, integer } from "../../../http/schemas/replies.ts";
 import { metadataChangeField } from "../fields/detail-fields.ts";
-import { orderChangeFields } from "../fields/if-revision.ts";
+import { orderChangeFields, purchaseVersionField } from "../fields/if-revision.ts";
 import { checkMovement, unmarkedMovementSchema } from "../fields/movement-fields.ts";
 import { lineUnitsFields, paidElsewhereFields } from "../fields/return-fields.ts";
 import { orderPathParameter, orderReply } from "../fields/schemas.ts";
+import { withPurchase } from "../reading/read-purchase.ts";
 import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
 
 export const orderChangeCounter = {
@@ -104,6 +106,7 @@ const correctionBody = convert(
         flag,
       ),
     ),
+    version: optional(purchaseVersionField),
     ...orderChangeFields,
   }),
   withOnePart,
@@ -156,14 +159,18 @@ export const api = featureApi({
       }),
       changes: { commands: ["correct-refund"], counter: orderChangeCounter },
       handle(call) {
-        const { note: _, movement: __, reallocate, ...correction } = call.body;
-        submitOrDryRun(call, {
+        const { note: _, movement: __, reallocate, version, ...correction } = call.body;
+        const command = {
           kind: "correct-refund",
           order: call.parameter,
           freedPaidElsewhere: false,
           ...correction,
           ...(reallocate && { reallocate }),
-        });
+        } as const;
+        if (version === undefined) return submitOrDryRun(call, command);
+        return withPurchase(call, ({ states }) =>
+          submitOrDryRun(call, { ...command, purchase: numbersOf(states), purchaseVersion: version }),
+        );
       },
     }),
   ],
