@@ -495,6 +495,19 @@ test("a buyer's debt stays listed when a program cannot find their erased paymen
   await assertEven();
 });
 
+test("staff compare an erased payment with the provider if only that can tell what is unpaid", async (t) => {
+  const { truth, staff, told, assertEven } = await teapotOrder(t, "right");
+  await truth.refund(100);
+  await truth.exchange("teapot", "unpaid");
+  await truth.payOut();
+  await truth.erase();
+  await truth.refund(100, true);
+  await truth.payOut();
+  assert.match(await told(), /come to €6400\. \[Mark as refunded\]$/);
+  await staff.followAdvice({ pays: "cash" });
+  await assertEven();
+});
+
 test("a reviewed entry for a whole refund is refused once a program has paid it", async (t) => {
   const { shop, truth, staff } = await teapotOrder(t, "cash");
   await truth.refund(2_000);
@@ -504,7 +517,7 @@ test("a reviewed entry for a whole refund is refused once a program has paid it"
   const { path, body } = await previewMovement({ request: staff.request, money }, purchase, first, entry);
   await truth.exchange("vase", "right");
   await truth.payOut();
-  await assert.rejects(staff.request("POST", path, body), /This purchase has changed/);
+  await assert.rejects(staff.request("POST", path, body), /This purchase has had/);
   assert.equal((await shop.ok(`GET /orders/${first.number}`)).paidElsewhereMinor, undefined);
 });
 

@@ -262,7 +262,9 @@ const staffMayCompare = (purchase: Purchase): boolean =>
 function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): Row | undefined {
   const { need, payout, payments = [], providerBalanceMinor } = purchase;
   const isOutdated = need && payout?.current === false && comparedReasons.includes(need.reason);
-  const isUncheckable = need?.reason === "no-payment" && hasErasedPayment(purchase);
+  const doubtful = payments.find(({ unpaidUnknown }) => unpaidUnknown);
+  const isUncheckable =
+    hasErasedPayment(purchase) && (need ? need.reason === "no-payment" : doubtful !== undefined);
   const isBalanceKnown =
     purchase.balance?.providerRefundsMinor !== undefined && unstatedOrder(purchase) === undefined;
   if (need && (isOutdated || isUncheckable) && isBalanceKnown)
@@ -285,7 +287,6 @@ function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): R
       "settle",
     ];
   if (need) return needRow(need, purchase, money, orders);
-  const doubtful = payments.find(({ unpaidUnknown }) => unpaidUnknown);
   if (doubtful === undefined) return undefined;
   return unknownRow(
     purchase,
