@@ -508,6 +508,16 @@ test("staff compare an erased payment with the provider if only that can tell wh
   await assertEven();
 });
 
+test("a failed transfer that staff pay after an erasure needs no settlement by hand", async (t) => {
+  const { truth, staff, assertEven } = await teapotOrder(t, "right");
+  await truth.refund("return");
+  await truth.payOut("failed");
+  await truth.erase();
+  do await truth.payOut();
+  while (await staff.followAdvice({ pays: "cash" }));
+  await assertEven();
+});
+
 test("a reviewed entry for a whole refund is refused once a program has paid it", async (t) => {
   const { shop, truth, staff } = await teapotOrder(t, "cash");
   await truth.refund(2_000);

@@ -263,8 +263,10 @@ function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): R
   const { need, payout, payments = [], providerBalanceMinor } = purchase;
   const isOutdated = need && payout?.current === false && comparedReasons.includes(need.reason);
   const doubtful = payments.find(({ unpaidUnknown }) => unpaidUnknown);
-  const isUncheckable =
-    hasErasedPayment(purchase) && (need ? need.reason === "no-payment" : doubtful !== undefined);
+  const awaitsComparison = need
+    ? ["no-payment", "unconfirmed"].includes(need.reason)
+    : doubtful !== undefined;
+  const isUncheckable = awaitsComparison && hasErasedPayment(purchase);
   const isBalanceKnown =
     purchase.balance?.providerRefundsMinor !== undefined && unstatedOrder(purchase) === undefined;
   if (need && (isOutdated || isUncheckable) && isBalanceKnown)
