@@ -444,7 +444,7 @@ test("paying what the provider cannot keeps the record of what it has refunded",
   await assertEven();
 });
 
-test("a confirmed card refund is never marked, and marking it by hand puts the confirmation in doubt", async (t) => {
+test("money does not mark the confirmed card refund of its amount, and marking that by hand puts the confirmation in doubt", async (t) => {
   const { truth, staff } = await teapotOrder(t, "cash", false);
   await truth.exchange("vase", "right");
   await truth.refund(2_000);
@@ -484,15 +484,28 @@ test("of two entries for one debt on different orders, only the first is saved",
     }
 });
 
-test("a buyer's debt stays listed when a program cannot find their erased payment", async (t) => {
+test("a buyer can pay their debt although no program can find their erased payment", async (t) => {
   const { truth, staff, told, assertEven } = await teapotOrder(t, "right");
   await truth.exchange("vase", "unpaid");
   await truth.erase();
   assert.equal((await truth.payOut()).reason, "no-payment");
+  assert.match(await told(), /come to €8400\. \[Mark as refunded\]$/);
+  await staff.followAdvice({ pays: "cash" });
   assert.match(await told(), /^The buyer owes €2000\. \[Record money\]/);
   await staff.followAdvice({ pays: "cash" });
   await truth.payOut();
+  await staff.followAdvice({ pays: "cash" });
   await assertEven();
+});
+
+test("staff say how a difference was paid before they compare an erased payment", async (t) => {
+  const { truth, told } = await teapotOrder(t, "right");
+  await truth.exchange("cup");
+  await truth.erase();
+  await truth.exchange("teapot", "unmarked cash");
+  await truth.refund(100, true);
+  await truth.payOut();
+  assert.match(await told(), /^It is not recorded how .* \[Edit payment\]$/);
 });
 
 test("staff compare an erased payment with the provider if only that can tell what is unpaid", async (t) => {
@@ -513,8 +526,9 @@ test("a failed transfer that staff pay after an erasure needs no settlement by h
   await truth.refund("return");
   await truth.payOut("failed");
   await truth.erase();
-  do await truth.payOut();
-  while (await staff.followAdvice({ pays: "cash" }));
+  await staff.followAdvice({ pays: "cash" });
+  await truth.payOut();
+  await staff.followAdvice({ pays: "cash" });
   await assertEven();
 });
 

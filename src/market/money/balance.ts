@@ -3,14 +3,13 @@
  * show this answer, and compute none of their own. docs/build/payouts.md#who-owes-whom has examples.
  */
 import type { OrderNumber } from "../../lib/units.ts";
-import { eventsOfKind, type OrderEvent } from "../tables/order-events.ts";
+import { eventsOfKind } from "../tables/order-events.ts";
 import type { OrderState } from "../tables/rows.ts";
 import { sum } from "./allocation/line-shares.ts";
 import { refundSteps } from "./order-amounts.ts";
 import {
   chargedAmount,
   currentDigest,
-  currentReference,
   droppedSharerOf,
   movementsOf,
   paymentAmount,
@@ -248,25 +247,11 @@ function reportedDebt({ outcome, amountMinor }: Outcome): number | undefined {
   return outcome === "shortfall" ? amountMinor : -amountMinor;
 }
 
-/** The latest outcome that says something. A program cannot find a payment whose id is erased, whatever is owed. */
-function latestFinding(states: States): Outcome | undefined {
-  const erasedAt = Math.min(
-    ...states
-      .filter((state) => receivedByProvider(state) > 0 && currentReference(state) === undefined)
-      .flatMap((state) => eventsOfKind(state, "payment-erased").map(({ position }) => position)),
-  );
-  const isInformative = (event: OrderEvent): boolean =>
-    event.kind !== "payout-recorded" || event.cause !== "no-payment" || event.position < erasedAt;
-  return latestOutcome(
-    states.map((state) => ({ ...state, events: state.events?.filter(isInformative) ?? [] })),
-  );
-}
-
 /** `isShared` says whether an order of another purchase names one of this purchase's payments. */
 export function balanceOf(purchase: PurchaseOrders, isShared: boolean): Balance {
   const { states, missingOrders } = purchase;
   if (states[0]?.order.side === "sell") return nobody;
-  const [settlement, payout] = [lastSettlementByHand(states), latestFinding(states)];
+  const [settlement, payout] = [lastSettlementByHand(states), latestOutcome(states)];
   if (settlement !== undefined)
     return settlement.position > lastMoneyChange(states) && payout?.reason !== "late-failure"
       ? nobody

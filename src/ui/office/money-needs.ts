@@ -266,9 +266,9 @@ function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): R
   const awaitsComparison = need
     ? ["no-payment", "unconfirmed"].includes(need.reason)
     : doubtful !== undefined;
-  const isUncheckable = awaitsComparison && hasErasedPayment(purchase);
-  const isBalanceKnown =
-    purchase.balance?.providerRefundsMinor !== undefined && unstatedOrder(purchase) === undefined;
+  const isStated = unstatedOrder(purchase) === undefined;
+  const isUncheckable = awaitsComparison && isStated && hasErasedPayment(purchase);
+  const isBalanceKnown = purchase.balance?.providerRefundsMinor !== undefined && isStated;
   if (need && (isOutdated || isUncheckable) && isBalanceKnown)
     return needRow({ ...need, reason: "unconfirmed" }, purchase, money, orders);
   if (isOutdated && !staffMayCompare(purchase))

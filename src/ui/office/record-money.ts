@@ -146,7 +146,7 @@ export async function previewMovement(
   order: Order,
   movement: Movement,
 ): Promise<Entry & { readonly message: string }> {
-  // Only a movement is limited to what is owed, so its dry run comes first in any case.
+  // The market does not check a mark against the debt, so a movement's dry run checks the amount first.
   const entry = await previewEntry(tools, purchase, `orders/${order.number}/movements`, movement).catch(
     async (error: unknown) => {
       if (!isRefusal(error, "movement-refused")) throw error;

@@ -37,7 +37,7 @@ function unmarkedRefunds(order: Order, { payments = [] }: Api["Purchase"]): read
   return [...differences, ...refunds];
 }
 
-/** The unmarked refunds, newest first, without the oldest ones, which the provider is known to have paid in whole or in part. */
+/** The unmarked refunds, newest first. The provider's confirmed total is taken to have paid the oldest, which are left out. */
 function openRefunds(purchase: Api["Purchase"], orders: readonly Order[]): readonly WholeRefund[] {
   let paidMinor = purchase.providerRefundedMinor ?? 0;
   return orders

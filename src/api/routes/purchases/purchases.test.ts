@@ -329,8 +329,7 @@ describe("purchases", { concurrency: 4 }, () => {
     await lists(["1: no-payment 64", "0: no-payment 14"]);
     await ok("POST /orders/0/refunds/correct", { refundId: 2, paidElsewhere: true });
     await pays(0, "no-payment 0", [50, 50]);
-    // As without an erasure, turning a card refund into cash puts the confirmed total in doubt.
-    await lists(["1: no-payment 64", "0: unconfirmed 50"]);
+    await lists(["1: no-payment 64", "0: unconfirmed 0"]);
   });
 
   test("an id that the provider does not know is listed before any refund", async (t) => {
