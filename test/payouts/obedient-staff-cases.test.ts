@@ -505,7 +505,10 @@ test("staff say how a difference was paid before they compare an erased payment"
   await truth.exchange("teapot", "unmarked cash");
   await truth.refund(100, true);
   await truth.payOut();
-  assert.match(await told(), /^It is not recorded how .* \[Edit payment\]$/);
+  assert.match(
+    await told(),
+    /^If #\d+ was not paid through your provider, say so first\. .* \[Edit payment\] \[Mark as refunded\]$/,
+  );
 });
 
 test("staff compare an erased payment with the provider if only that can tell what is unpaid", async (t) => {

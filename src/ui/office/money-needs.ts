@@ -258,6 +258,20 @@ const comparedReasons: readonly Need["reason"][] = [
 const staffMayCompare = (purchase: Purchase): boolean =>
   purchase.cardRefunds !== "program" || hasErasedPayment(purchase);
 
+/** `providerBalanceMinor` counts the `unstated` order as paid through the provider. */
+function comparisonRow(providerBalanceMinor: number, unstated: number | undefined, money: Money): Row {
+  const rest = providerBalanceMinor < 0 ? " Once that is marked, the office says what else is owed." : "";
+  const check = `Check at your provider that its payments less its refunds come to ${money(Math.max(0, providerBalanceMinor))}.${rest}`;
+  return unstated === undefined
+    ? [check, "mark-refunded", "check-again"]
+    : [
+        `If #${unstated} was not paid through your provider, say so first. ${check}`,
+        "edit-payment",
+        "mark-refunded",
+        "check-again",
+      ];
+}
+
 /** The row for a purchase whose balance names no debt. */
 function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): Row | undefined {
   const { need, payout, payments = [], providerBalanceMinor } = purchase;
@@ -266,9 +280,9 @@ function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): R
   const awaitsComparison = need
     ? ["no-payment", "unconfirmed"].includes(need.reason)
     : doubtful !== undefined;
-  const isStated = unstatedOrder(purchase) === undefined;
-  const isUncheckable = awaitsComparison && isStated && hasErasedPayment(purchase);
-  const isBalanceKnown = purchase.balance?.providerRefundsMinor !== undefined && isStated;
+  const isUncheckable = awaitsComparison && hasErasedPayment(purchase);
+  const isBalanceKnown =
+    purchase.balance?.providerRefundsMinor !== undefined && unstatedOrder(purchase) === undefined;
   if (need && (isOutdated || isUncheckable) && isBalanceKnown)
     return needRow({ ...need, reason: "unconfirmed" }, purchase, money, orders);
   if (isOutdated && !staffMayCompare(purchase))
@@ -277,11 +291,7 @@ function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): R
       "check-again",
     ];
   if ((isOutdated || isUncheckable) && providerBalanceMinor !== undefined)
-    return [
-      `Check at your provider that its payments less its refunds come to ${money(Math.max(0, providerBalanceMinor))}.${providerBalanceMinor < 0 ? " Once that is marked, the office says what else is owed." : ""}`,
-      "mark-refunded",
-      "check-again",
-    ];
+    return comparisonRow(providerBalanceMinor, unstatedOrder(purchase), money);
   if (isOutdated)
     return [
       "This changed after its last check, so check what the buyer has paid and got back.",
