@@ -74,8 +74,7 @@ export const orderCases: Cases = {
     await a.refused(/setting them to null/, { lines: undefined, metadata: { e: text } });
     await a.retry({ metadata: { a: null, e: text } });
   },
-  "purchase-changed on payment": "It needs an exchange between the front-end's read and its command.",
-  "purchase-changed on movements": async (a) => {
+  "purchase-changed on movements|payment|correct": async (a) => {
     await a.refused(/Read it again/, { version: 0 });
     await a.readPurchase();
     await a.retry();
