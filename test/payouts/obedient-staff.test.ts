@@ -96,8 +96,6 @@ class History {
   }
 
   async #runProgram(fate: TransferFate): Promise<void> {
-    // An outcome wakes no program. If one ran all the same, it would ask staff again to compare an erased payment.
-    if (this.truth.isErased && (await this.staff.purchase()).payout?.current) return;
     if (this.#hasProgram) await this.truth.payOut(fate, this.#client);
   }
 
