@@ -465,16 +465,11 @@ test("of two entries for one debt on different orders, only the first is saved",
       const { shop, truth, staff } = await teapotOrder(t, "cash");
       await truth.exchange(credit === "refund" ? "teapot" : "cup");
       if (credit === "refund") await truth.refund(4_600);
-      const [purchase, first] = [await staff.purchase(), await shop.ok(`GET /orders/${truth.orders[0]}`)];
+      const [page, first] = [await staff.page(), await shop.ok(`GET /orders/${truth.orders[0]}`)];
       const saves = [];
       for (const minor of amounts) {
         const entry = { amountMinor: -minor, method: "cash" } as const;
-        const { path, body } = await previewMovement(
-          { request: staff.request, money },
-          purchase,
-          first,
-          entry,
-        );
+        const { path, body } = await previewMovement({ request: staff.request, money }, page, first, entry);
         assert.equal(path.endsWith("movements"), minor === 100);
         saves.push(() => shop.send(`POST /${path}`, body));
       }
@@ -539,9 +534,9 @@ test("a reviewed entry for a whole refund is refused once a program has paid it"
   const { shop, truth, staff } = await teapotOrder(t, "cash");
   await truth.refund(2_000);
   await truth.exchange("teapot", "cash");
-  const [purchase, first] = [await staff.purchase(), await shop.ok(`GET /orders/${truth.orders[0]}`)];
+  const [page, first] = [await staff.page(), await shop.ok(`GET /orders/${truth.orders[0]}`)];
   const entry = { amountMinor: -2_000, method: "cash" } as const;
-  const { path, body } = await previewMovement({ request: staff.request, money }, purchase, first, entry);
+  const { path, body } = await previewMovement({ request: staff.request, money }, page, first, entry);
   await truth.exchange("vase", "right");
   await truth.payOut();
   await assert.rejects(staff.request("POST", path, body), /This purchase has had/);

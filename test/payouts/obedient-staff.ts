@@ -85,7 +85,7 @@ export class ObedientStaff {
       "the remedy's order",
     );
     const tools = { request: this.request, money };
-    const { path, body, balance, message } = await previewMovement(tools, page.purchase, order, movement);
+    const { path, body, balance, message } = await previewMovement(tools, page, order, movement);
     await this.request("POST", path, body);
     assert.deepEqual(balance, (await this.purchase()).balance, "the review");
     this.truth.owed += movement.amountMinor;

@@ -7,7 +7,7 @@ import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { userFacingErrorMessage } from "../model/error-message.ts";
 import { type FormValues, readFormValues } from "./form-values.ts";
 import { ItemPicker } from "./item-picker.tsx";
-import { type Api, RequestRefusedError, useOffice, withQuery } from "./office.ts";
+import { type Api, isRefusal, RequestRefusedError, useOffice, withQuery } from "./office.ts";
 
 export interface FieldProps {
   readonly label: string;
@@ -239,9 +239,8 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
       }
       if (error instanceof RequestRefusedError)
         setInsistence(insistenceFor(error, may("admin")) ?? insistence);
-      isInDoubt.current ||=
-        error instanceof RequestRefusedError && error.details.reason === "outcome-unknown";
-      const isOutdated = error instanceof RequestRefusedError && error.details.reason === "order-changed";
+      isInDoubt.current ||= isRefusal(error, "outcome-unknown");
+      const isOutdated = isRefusal(error, "order-changed");
       const advice = isOutdated ? " This was not saved. Close the dialog to see the order as it is now." : "";
       const message =
         error instanceof RequestRefusedError

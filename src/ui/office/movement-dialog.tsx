@@ -4,13 +4,16 @@ import { amountFieldText, type FormValues, noteFromForm, parseAmountField } from
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
 import { balanceSentence, transferCaution } from "./money-needs.ts";
 import { insteadOfText, type Method, methodLabels } from "./money-remedies.ts";
-import { type Api, type OrderProps, useOffice } from "./office.ts";
+import { type Api, type Order, type OrderProps, useOffice } from "./office.ts";
 import { Receipt } from "./pieces.tsx";
 import { useFormValues } from "./purchase-form.tsx";
 import { previewMovement } from "./record-money.ts";
 import { Afterwards, readBalanceSentence } from "./review.tsx";
 
 export type PurchaseProps = OrderProps & { readonly purchase: Api["Purchase"] };
+
+/** `orders` are all orders of the purchase. Only a purchase that needs staff must have them. */
+export type MovementProps = PurchaseProps & { readonly orders: readonly Order[] };
 
 export const toChoose = ["", "Choose …"] as const;
 
@@ -84,8 +87,9 @@ function MovementFields({ purchase }: Pick<PurchaseProps, "purchase">): JSX.Elem
 export function MovementDialog({
   order,
   purchase,
+  orders,
   isQuiet = false,
-}: PurchaseProps & { readonly isQuiet?: boolean }): JSX.Element {
+}: MovementProps & { readonly isQuiet?: boolean }): JSX.Element {
   const office = useOffice();
   const review = async (values: FormValues): Promise<PreparedChange> => {
     const { amount = "", direction, mistake, formerMethod, movementReference } = values;
@@ -95,7 +99,7 @@ export function MovementDialog({
     if (formerMethod === method)
       throw new Error("Under “Method”, choose the right one, not the one that was entered.");
     const amountMinor = (direction === "in") === (mistake !== "entry") ? minor : -minor;
-    const { path, body, balance, message } = await previewMovement(office, purchase, order, {
+    const { path, body, balance, message } = await previewMovement(office, { purchase, orders }, order, {
       amountMinor,
       method,
       ...(movementReference && { reference: movementReference }),

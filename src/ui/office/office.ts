@@ -35,6 +35,9 @@ export class RequestRefusedError extends Error {
   }
 }
 
+export const isRefusal = (error: unknown, reason: string): error is RequestRefusedError =>
+  error instanceof RequestRefusedError && error.details.reason === reason;
+
 /** A write was edited or entered anew after a lost reply, and its earlier form turns out to be saved. `data` is the reply to that. */
 export class SavedEarlierError extends Error {
   readonly data: unknown;

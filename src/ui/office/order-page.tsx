@@ -258,7 +258,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
             </div>
             <div class="columns">
               <OrderLines order={order} />
-              <PaymentSection order={order} purchase={purchase} />
+              <PaymentSection order={order} purchase={purchase} orders={orders} />
             </div>
             <RefundList order={order} />
             {(order.fulfillment ?? order.fulfillments) && <Fulfillments order={order} />}

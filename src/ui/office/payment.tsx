@@ -16,6 +16,7 @@ import { chargeOf, methodLabels } from "./money-remedies.ts";
 import {
   FormerMethodField,
   MovementDialog,
+  type MovementProps,
   MovementReferenceField,
   type PurchaseProps,
   toChoose,
@@ -262,7 +263,7 @@ function payoutText({ outcome, byHand, at, current }: NonNullable<Api["Purchase"
   return `${result}, ${formatDateTime(at)}${current ? "" : ", before the last change"}`;
 }
 
-export function PaymentSection({ order, purchase }: PurchaseProps): JSX.Element {
+export function PaymentSection({ order, purchase, orders }: MovementProps): JSX.Element {
   const office = useOffice();
   const { payments = [], payout } = order.type === "buy" ? purchase : {};
   const isSettled = purchase.balance?.owedBy === "nobody" && purchase.need === undefined;
@@ -271,7 +272,7 @@ export function PaymentSection({ order, purchase }: PurchaseProps): JSX.Element 
     <div class="row">
       {!isSettled && <SettleByHandDialog order={order} purchase={purchase} isQuiet />}
       {!advice?.remedies.some(({ kind }) => kind === "record-money") && (
-        <MovementDialog order={order} purchase={purchase} isQuiet />
+        <MovementDialog order={order} purchase={purchase} orders={orders} isQuiet />
       )}
       <PaymentDialog order={order} purchase={purchase} label="Edit payment" />
     </div>

@@ -1,7 +1,7 @@
 /** The request behind “Record money”, and the words for its refusals. */
 import { unpaidOf } from "./money-needs.ts";
 import { type Method, methodLabels } from "./money-remedies.ts";
-import { type Api, type Office, type Order, RequestRefusedError, withQuery } from "./office.ts";
+import { type Api, isRefusal, type Office, type Order, withQuery } from "./office.ts";
 import { refundsOfAmount } from "./whole-refunds.ts";
 
 type Purchase = Api["Purchase"];
@@ -16,9 +16,6 @@ export interface Movement {
   readonly formerMethod?: string;
   readonly note?: string;
 }
-
-const isRefusal = (error: unknown, reason: string): error is RequestRefusedError =>
-  error instanceof RequestRefusedError && error.details.reason === reason;
 
 /** Names what the order's customer owes for other purchases. It is empty if there is nothing, or the key cannot tell. */
 async function otherDebts({ request, money }: Tools, { number, customer }: Order): Promise<string> {
@@ -119,13 +116,11 @@ async function previewEntry(
 async function previewWholeRefund(
   tools: Tools,
   purchase: Purchase,
+  orders: readonly Order[],
   { amountMinor, method, reference, note }: Movement,
 ): Promise<Entry | undefined> {
   // A negative `providerBalanceMinor` is what the provider cannot pay. Marking more could race a program's transfer.
   if (amountMinor < (purchase.providerBalanceMinor ?? 0)) return undefined;
-  const orders = await Promise.all(
-    purchase.orders.map(async (number) => (await tools.request<Order>("GET", `orders/${number}`)).data),
-  );
   const [first, second] = refundsOfAmount(-amountMinor, purchase, orders);
   if (first === undefined) return undefined;
   if (second !== undefined)
@@ -142,7 +137,7 @@ async function previewWholeRefund(
 /** Chooses the request that records this money, and asks the market what it would leave. Throws an error to show to the user. */
 export async function previewMovement(
   tools: Tools,
-  purchase: Purchase,
+  { purchase, orders }: Readonly<{ purchase: Purchase; orders: readonly Order[] }>,
   order: Order,
   movement: Movement,
 ): Promise<Entry & { readonly message: string }> {
@@ -155,7 +150,7 @@ export async function previewMovement(
   );
   const { amountMinor, method, correction, formerMethod } = movement;
   const isPaidBack = amountMinor < 0 && !correction && !formerMethod;
-  const mark = isPaidBack ? await previewWholeRefund(tools, purchase, movement) : undefined;
+  const mark = isPaidBack ? await previewWholeRefund(tools, purchase, orders, movement) : undefined;
   // Staff pay last, because until the debt is recorded as paid, a program may pay it too.
   const payment = ` Now pay ${tools.money(-amountMinor)} for order #${purchase.orders.join(", #")} ${methodLabels[method]}.`;
   return {

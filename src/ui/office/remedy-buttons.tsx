@@ -69,7 +69,7 @@ function renderRemedy(props: RemedyProps): ComponentChildren {
   if (kind === "open-order" || order === undefined)
     return <Link to={`/orders/${remedy.order}`}>{label}</Link>;
   const dialogs: Record<typeof kind, ComponentChildren> = {
-    "record-money": <MovementDialog order={order} purchase={purchase} />,
+    "record-money": <MovementDialog order={order} purchase={purchase} orders={orders} />,
     "check-again": <PlainDialog {...props} kind="check-again" />,
     "mark-refunded": <PlainDialog {...props} kind="mark-refunded" />,
     "remove-note": <PlainDialog {...props} kind="remove-note" />,
