@@ -530,6 +530,22 @@ test("a failed transfer that staff pay after an erasure needs no settlement by h
   await assertEven();
 });
 
+test("an erasure keeps the doubt about a former payment, and about a withdrawn refund", async (t) => {
+  for (const doubt of ["former payment", "withdrawn refund"]) {
+    const { shop, truth } = await teapotOrder(t, "right");
+    await truth.refund(1_000);
+    await truth.payOut();
+    if (doubt === "former payment")
+      await shop.ok(`POST /orders/${truth.number}/payment`, {
+        paid: "provider",
+        reference: truth.payByCard(6_400),
+      });
+    else await truth.refund(500).then(() => truth.correctRefund(500, 0));
+    await truth.erase();
+    assert.ok(await truth.isListed(), doubt);
+  }
+});
+
 test("a reviewed entry for a whole refund is refused once a program has paid it", async (t) => {
   const { shop, truth, staff } = await teapotOrder(t, "cash");
   await truth.refund(2_000);

@@ -192,12 +192,16 @@ export class TruePurchase {
     return amount - rest;
   }
 
+  /** Checks that the purchase stays listed. One whose payment is shared may not, because sharers are found by its id. */
   async erase(): Promise<void> {
+    const { sharedWith } = await this.shop.ok(`GET /orders/${this.number}/purchase`);
+    const staysListed = sharedWith.length === 0 && (await this.isListed());
     const result = await this.shop.market.forgetCustomer(
       this.isErased ? { order: this.number } : this.customer,
       { force: true },
     );
     assert.equal(result.kind, "forgotten");
+    assert.ok(!staysListed || (await this.isListed()), "it stays listed after an erasure");
     [this.isErased, this.needsHand] = [true, true];
   }
 

@@ -27,6 +27,7 @@ import {
   parentOf,
   statesBefore,
   statesBeforeStatements,
+  statesWithPaymentsBefore,
 } from "./purchase.ts";
 
 export const debtors = ["buyer", "shop", "nobody", "unknown"] as const;
@@ -210,7 +211,7 @@ function isDoubtedByMark(states: States, position: number): boolean {
 export function providerRefundedAmount(states: States): number | undefined {
   const position = lastConfirmation(states);
   if (position === 0) return 0;
-  const [compared, named] = [statesBefore(states, position), digestsOf(states)];
+  const [compared, named] = [statesWithPaymentsBefore(states, position), digestsOf(states)];
   const hasFailed = outcomesOf(states).some(
     (each) => each.position > position && (each.outcome === "failed" || each.cause === "late-failure"),
   );
@@ -236,7 +237,7 @@ export function mayHaveRefundedMore(states: States, { providerRefundsMinor }: Ba
       ...eventsOfKind(state, "payment-changed"),
     ])
     .filter(({ position }) => position > confirmedAt)
-    .map(({ position }) => statesBefore(states, position))
+    .map(({ position }) => statesWithPaymentsBefore(states, position))
     .some((earlier) => digestsOf(earlier).length > 0 && replayEntries(earlier).refundsMinor > refundsMinor);
 }
 

@@ -8,7 +8,7 @@ import type { OrderState } from "../tables/rows.ts";
 import { type Balance, balanceOf } from "./balance.ts";
 import { paidElsewhereTotal, type RefundStep, refundSteps } from "./order-amounts.ts";
 import { movedAmount, receivedElsewhere } from "./order-payment.ts";
-import { linkedOrders, numbersOf, statesBefore } from "./purchase.ts";
+import { linkedOrders, numbersOf, statesBefore, statesWithPaymentsBefore } from "./purchase.ts";
 
 export const movementKinds = ["payment", "installment", "refund", "correction"] as const;
 
@@ -76,14 +76,7 @@ export function movementAt(
  * payment, because a later change of theirs would alter a closed day.
  */
 export function balanceBeforeSettlement(purchase: readonly OrderState[], position: number): Balance {
-  // An erasure leaves only its own event to say that an order had a payment's id, so that event counts whenever it came.
-  const states = purchase.flatMap((state) =>
-    statesBefore([state], position).map((earlier) => ({
-      ...earlier,
-      events:
-        state.events?.filter((event) => event.position < position || event.kind === "payment-erased") ?? [],
-    })),
-  );
+  const states = statesWithPaymentsBefore(purchase, position);
   const known = numbersOf(states);
   const missingOrders = states.flatMap(linkedOrders).filter((number) => !known.includes(number));
   return balanceOf({ states, missingOrders }, false);

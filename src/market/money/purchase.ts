@@ -89,6 +89,19 @@ export function statesBefore(states: readonly OrderState[], position: number): r
     }));
 }
 
+/** Like `statesBefore`, but keeps later erasures, whose events alone say that an order had a payment's id. */
+export const statesWithPaymentsBefore = (
+  states: readonly OrderState[],
+  position: number,
+): readonly OrderState[] =>
+  states.flatMap((state) =>
+    statesBefore([state], position).map((earlier) => ({
+      ...earlier,
+      events:
+        state.events?.filter((event) => event.position < position || event.kind === "payment-erased") ?? [],
+    })),
+  );
+
 /** The purchase's orders as they were before each statement about a payment, oldest first. */
 export function statesBeforeStatements(states: readonly OrderState[]): readonly (readonly OrderState[])[] {
   const statements = states.flatMap((state) => eventsOfKind(state, "payment-changed"));
