@@ -192,10 +192,11 @@ export class TruePurchase {
     return amount - rest;
   }
 
-  /** Checks that the purchase stays listed. One whose payment is shared may not, because sharers are found by its id. */
+  /** Checks that the purchase stays listed, unless its payment is shared, or only its id was at fault. */
   async erase(): Promise<void> {
-    const { sharedWith } = await this.shop.ok(`GET /orders/${this.number}/purchase`);
-    const staysListed = sharedWith.length === 0 && (await this.isListed());
+    const { sharedWith, need } = await this.shop.ok(`GET /orders/${this.number}/purchase`);
+    const isOnlyWrongId = need?.reason === "no-payment" && need.amountMinor === 0;
+    const staysListed = sharedWith.length === 0 && !isOnlyWrongId && (await this.isListed());
     const result = await this.shop.market.forgetCustomer(
       this.isErased ? { order: this.number } : this.customer,
       { force: true },
