@@ -13,7 +13,7 @@ import { Afterwards, readBalanceSentence } from "./review.tsx";
 export type PurchaseProps = OrderProps & { readonly purchase: Api["Purchase"] };
 
 /** `orders` are all orders of the purchase. Only a purchase that needs staff must have them. */
-export type MovementProps = PurchaseProps & { readonly orders: readonly Order[] };
+export type LoadedPurchase = PurchaseProps & { readonly orders: readonly Order[] };
 
 export const toChoose = ["", "Choose …"] as const;
 
@@ -89,7 +89,7 @@ export function MovementDialog({
   purchase,
   orders,
   isQuiet = false,
-}: MovementProps & { readonly isQuiet?: boolean }): JSX.Element {
+}: LoadedPurchase & { readonly isQuiet?: boolean }): JSX.Element {
   const office = useOffice();
   const review = async (values: FormValues): Promise<PreparedChange> => {
     const { amount = "", direction, mistake, formerMethod, movementReference } = values;

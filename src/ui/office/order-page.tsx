@@ -11,7 +11,7 @@ import { ExchangeDialog } from "./exchange.tsx";
 import { type FeedChange, withOriginalChangeFields } from "./item-history.ts";
 import { adviceFor } from "./money-needs.ts";
 import { chargeOf, insteadOfText, methodLabels } from "./money-remedies.ts";
-import type { PurchaseProps } from "./movement-dialog.tsx";
+import type { LoadedPurchase } from "./movement-dialog.tsx";
 import { type Api, type Office, type Order, useApiGet, useOffice, useReloadedOnChange } from "./office.ts";
 import { fulfillmentBadge, orderStatusLabel } from "./order-list.tsx";
 import { AddressDialog, OrderNotes } from "./order-notes.tsx";
@@ -201,12 +201,12 @@ function historyEventText(order: Order, history: readonly FeedChange[], change: 
 export function OrderPage({ id }: { readonly id: string }): JSX.Element {
   const { money, trace, request } = useOffice();
   // The order is read first, so that an action is refused if the purchase's figures belong to a later revision.
-  const load = async (): Promise<PurchaseProps & { readonly orders: readonly Order[] }> => {
+  const load = async (): Promise<LoadedPurchase> => {
     const read = async (number: number | string): Promise<Order> =>
       (await request<Order>("GET", `orders/${number}`)).data;
     const order = await read(id);
     const { data: purchase } = await request<Api["Purchase"]>("GET", `orders/${id}/purchase`);
-    // Only remedies need the other orders of the purchase.
+    // Only remedies and payments to the buyer need the orders, and both come with advice.
     const numbers = adviceFor(purchase, money) ? purchase.orders : [];
     const orders = await Promise.all(
       numbers.map(async (number) => (number === order.number ? order : await read(number))),

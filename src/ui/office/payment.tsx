@@ -15,8 +15,8 @@ import { adviceFor, balanceSentence, unpaidOf, usesProvider } from "./money-need
 import { chargeOf, methodLabels } from "./money-remedies.ts";
 import {
   FormerMethodField,
+  type LoadedPurchase,
   MovementDialog,
-  type MovementProps,
   MovementReferenceField,
   type PurchaseProps,
   toChoose,
@@ -263,7 +263,7 @@ function payoutText({ outcome, byHand, at, current }: NonNullable<Api["Purchase"
   return `${result}, ${formatDateTime(at)}${current ? "" : ", before the last change"}`;
 }
 
-export function PaymentSection({ order, purchase, orders }: MovementProps): JSX.Element {
+export function PaymentSection({ order, purchase, orders }: LoadedPurchase): JSX.Element {
   const office = useOffice();
   const { payments = [], payout } = order.type === "buy" ? purchase : {};
   const isSettled = purchase.balance?.owedBy === "nobody" && purchase.need === undefined;
