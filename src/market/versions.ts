@@ -150,6 +150,9 @@ export const surrendersSince = 15;
  */
 export const safeDefaultsSince = 16;
 
+/** From this version, the market records facts that earlier versions inferred. */
+export const recordedFactsSince = 17;
+
 /**
  * The oldest rules under which a market serves requests: those of the previous release. Older rules only replay stored
  * commands. A market that has them adopts this version first (processes/replica/rules-upgrade.ts).
