@@ -42,6 +42,7 @@ import {
 } from "../features/access/hidden-items.ts";
 import { checkBeforeLatePayment } from "../features/holds/payments.ts";
 import { acceptShownNames } from "../features/holds/shown-names.ts";
+import { expireHoldsOfErasedCustomer } from "../features/holds/voided-holds.ts";
 import { importLock } from "../features/imports/import-lock.ts";
 import { refuseChangedOrder } from "../features/orders/if-revision.ts";
 import { releaseOffersOfErasedCustomer } from "../features/waiting-lists/erasure.ts";
@@ -162,7 +163,7 @@ export const policies = {
     admit: [],
 
     // Commands about customers and access control, each with its list of policies.
-    "forget-customer": [releaseOffersOfErasedCustomer],
+    "forget-customer": [expireHoldsOfErasedCustomer, releaseOffersOfErasedCustomer],
     "add-key": [],
     "change-key": [],
     "set-access": [],

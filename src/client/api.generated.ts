@@ -2835,7 +2835,7 @@ export interface components {
             readonly kind: "refund-due";
             readonly stock: readonly components["schemas"]["StockMovement"][];
             readonly hold: components["schemas"]["Hold"];
-            /** @description Why Bazaar refused to create an order for a buyer's payment. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the hold does not have the version or total that your confirmation expected. `paid-twice` means that another payment came first. Any other value, such as `insufficient-stock`, says why the units can no longer be bought. */
+            /** @description Why Bazaar refused to create an order for a buyer's payment. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the hold does not have the version or total that your confirmation expected. `paid-twice` means that another payment came first. `price-changed` means that the hold was released, and a price is no longer the hold's. `customer-erased` means that the hold's customer was erased. Any other value, such as `insufficient-stock`, says why the units can no longer be bought. */
             readonly cause: string;
             readonly by?: components["schemas"]["Actor"];
             readonly note?: string;
@@ -2850,7 +2850,7 @@ export interface components {
             readonly kind: "payment-refused";
             readonly stock: readonly components["schemas"]["StockMovement"][];
             readonly hold: components["schemas"]["Hold"];
-            /** @description Why Bazaar refused to create an order for a buyer's payment. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the hold does not have the version or total that your confirmation expected. `paid-twice` means that another payment came first. Any other value, such as `insufficient-stock`, says why the units can no longer be bought. */
+            /** @description Why Bazaar refused to create an order for a buyer's payment. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the hold does not have the version or total that your confirmation expected. `paid-twice` means that another payment came first. `price-changed` means that the hold was released, and a price is no longer the hold's. `customer-erased` means that the hold's customer was erased. Any other value, such as `insufficient-stock`, says why the units can no longer be bought. */
             readonly cause: string;
             /** @description In a `payment-refused` change: the reference of the payment for which Bazaar refused to create an order. It is empty if the customer was erased. */
             readonly reference: string;

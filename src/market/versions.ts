@@ -150,7 +150,10 @@ export const surrendersSince = 15;
  */
 export const safeDefaultsSince = 16;
 
-/** From this version, the market records facts that earlier versions inferred. */
+/**
+ * From this version:
+ * - An erasure ends the customer's holds, and a release also takes their old price from late payments.
+ */
 export const recordedFactsSince = 17;
 
 /**

@@ -63,6 +63,8 @@ const forgetCustomerCommand = command({
     // Declare that any item may change. Erasing a customer releases their waiting-list offers, and commands that are
     // still pending may yet make such offers for any item.
     writeSet.all = true;
+    // Their holds expire at once.
+    writeSet.forecast.shortestTimer = 0;
   },
   work: workPerTurn,
   isLong: true,

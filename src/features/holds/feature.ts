@@ -59,6 +59,7 @@ import { holdFilter, selectHolds } from "./select-holds.ts";
 import { holdSettings } from "./settings.ts";
 import { checkShippedBeforeRestore } from "./shipped-orders.ts";
 import { holdRow, holdsTable } from "./tables.ts";
+import { itemReleasesTable } from "./voided-holds.ts";
 
 const commandDefaults = {
   since: journalSince,
@@ -268,7 +269,7 @@ const activeHoldsQuery = query({
 export const holds = {
   name: "holds",
   rules: holdRules,
-  tables: [holdsTable],
+  tables: [holdsTable, itemReleasesTable],
   commands: [
     holdCommand,
     confirmCommand,

@@ -62,6 +62,7 @@ import {
 } from "./shipped-orders.ts";
 import { type HoldEnd, type HoldRow, holdsTable } from "./tables.ts";
 import { type TakenLine, takenLines } from "./taken-lines.ts";
+import { checkVoidedHold } from "./voided-holds.ts";
 
 const settleHoldCommandFields = {
   ...confirmationBody,
@@ -157,7 +158,7 @@ function reallocateLines(
   if ("reason" in selected || !holdRules.of(market).retakesOnlyAsHeld) return selected;
   const held = hold.lines.map(componentSignature);
   return selected.every((line, i) => componentSignature(line) === held[i])
-    ? selected
+    ? (checkVoidedHold(market, hold, selected) ?? selected)
     : { reason: "contents-changed" };
 }
 

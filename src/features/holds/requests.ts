@@ -6,7 +6,13 @@ import { defineRuleSet } from "../../market/rules.ts";
 import { adjustments } from "../../market/tables/order-details.ts";
 import { hash, orderFields } from "../../market/values/field-codecs.ts";
 import { metadata } from "../../market/values/metadata.ts";
-import { allocationsSince, integritySince, journalSince, safeDefaultsSince } from "../../market/versions.ts";
+import {
+  allocationsSince,
+  integritySince,
+  journalSince,
+  recordedFactsSince,
+  safeDefaultsSince,
+} from "../../market/versions.ts";
 import { linesBody, requestedLines } from "../orders/order-request.ts";
 
 /**
@@ -117,6 +123,8 @@ export const holdRules = defineRuleSet(
     distrustsBuyersReference: false,
     /** Whether a payment is answered with its hold's order only if it is known to have bought that order. */
     refusesOtherPayments: false,
+    /** Whether an erasure or a release also stops late payments (voided-holds.ts). */
+    voidsHolds: false,
   },
   {
     [journalSince]: { activeHoldLinesMax: 100_000 },
@@ -133,5 +141,6 @@ export const holdRules = defineRuleSet(
       distrustsBuyersReference: true,
       refusesOtherPayments: true,
     },
+    [recordedFactsSince]: { voidsHolds: true },
   },
 );

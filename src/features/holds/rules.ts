@@ -46,6 +46,7 @@ import { type extensionBody, type holdBody, holdRules } from "./requests.ts";
 import { type holdFilter, selectHolds } from "./select-holds.ts";
 import type { HoldEnd, HoldRow } from "./tables.ts";
 import { extraTickPerHold, heldUntil, holdSizeInLines, holdsTable, purchasesCountedAt } from "./tables.ts";
+import { itemReleasesTable, withCustomerMark } from "./voided-holds.ts";
 
 export interface HoldDecision {
   readonly kind: "hold";
@@ -178,11 +179,14 @@ export function releaseHolds(
   transaction: Transaction,
   filter: RecordOf<typeof holdFilter> & ReleaseOptions,
 ): Omit<ValueOf<typeof releasedReply>, "position"> | ValueOf<typeof unknownItem> {
-  const { name } = filter;
-  if (name !== undefined && resolveItem(transaction.market, { kind: "name", name }) === undefined)
-    return { reason: "item-not-found", item: name };
-  const holds = selectHolds(transaction.market, filter);
-  let [released, left] = [0, holdRules.of(transaction.market).releasedLinesPerCommand];
+  const { market } = transaction;
+  const { name, customer, buyer, ids } = filter;
+  const item = name === undefined ? undefined : resolveItem(market, { kind: "name", name });
+  if (name !== undefined && item === undefined) return { reason: "item-not-found", item: name };
+  if (item !== undefined && (customer ?? buyer ?? ids) === undefined && holdRules.of(market).voidsHolds)
+    putRow(transaction, itemReleasesTable, { item: item.id, position: market.position });
+  const holds = selectHolds(market, filter);
+  let [released, left] = [0, holdRules.of(market).releasedLinesPerCommand];
   for (const hold of holds) {
     if (left <= 0) break;
     left -= holdSizeInLines(hold);
@@ -266,7 +270,8 @@ function endHold(
     tick: market.ticks,
     ...(order && { order: order.number }),
   };
-  return storeEndedHold(transaction, holdEnded, { ...hold, end });
+  const isMarked = order === undefined && hold.customer !== undefined && holdRules.of(market).voidsHolds;
+  return storeEndedHold(transaction, holdEnded, { ...(isMarked ? withCustomerMark(hold) : hold), end });
 }
 
 /** Stores a hold that has ended at the current position, and evicts the oldest ended holds to make room. */

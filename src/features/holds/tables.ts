@@ -97,6 +97,8 @@ export const holdRow = record("a hold", {
       sales: optional(2048, list(commandPosition, 1)),
       /** Set if a buyer chose the hold's `reference`, which therefore names no payment. */
       hasBuyersReference: optional(4096, constant(true)),
+      /** Set if the hold had a customer, and ended without an order. If it has none now, the customer was erased. */
+      hadCustomer: optional(8192, constant(true)),
       /**
        * For a hold that is an offer to a waiting customer: the original waiting-list entry. It is put back on the list
        * if the shop withdraws the offer.

@@ -38,15 +38,15 @@ export interface ReplyView<R> {
   /** Builds the `data` field of the HTTP reply. */
   show(reply: R, context: ViewContext): object;
   /**
-   * The market stores only some fields of a reply. When a repeated request gets the stored reply, this reads the
-   * missing fields from a replica whose state is as recent as `freshness` requires. Calls `then` exactly once, with
+   * When a repeated request gets the stored reply, this reads what is true now
+   * from a replica whose state is as recent as `freshness` requires. Calls `then` exactly once, with
    * `undefined` if no replica answers.
    */
   complete?(
     reply: R,
     context: ChangeContext,
     freshness: Freshness,
-    then: (reply: R | undefined) => void,
+    then: (reply: Decision | undefined) => void,
   ): void;
 }
 

@@ -121,7 +121,7 @@ const routes: readonly Route<HoldLimits>[] = [
     isDirect: true,
     body: newHoldBody,
     reply: data(holdReply),
-    errors: [invalidTicketError],
+    errors: [invalidTicketError, "hold-not-found"],
     changes: { commands: ["hold"], counter: holdCounter },
     handle(call, limits: HoldLimits) {
       const ticksMax = longestHoldSeconds(call, limits, call.body.seconds);

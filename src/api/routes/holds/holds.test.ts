@@ -239,8 +239,9 @@ test("the reply to a repeated hold request includes the hold's customer until th
     for (const request of requests) all.push((await request()).body.data);
     return all;
   };
-  const first = await answers();
-  for (const { customer, reference } of first) assert.deepEqual([customer, reference], ["Ada", "basket"]);
+  const made = await answers();
+  for (const { customer, reference } of made) assert.deepEqual([customer, reference], ["Ada", "basket"]);
+  const first = Array(3).fill(made.at(-1));
   assert.deepEqual(await answers(), first);
   advanceClock(world, 24 * 60 * 60 + 1);
   assert.equal((await sendRequest(world, "DELETE", path)).status, 404);
@@ -252,16 +253,18 @@ test("the reply to a repeated hold request includes the hold's customer until th
   );
 });
 
-test("hold requests since the last change of metadata get their first replies again, whatever becomes of the hold", async (t) => {
+test("repeated hold requests show the current hold, whatever becomes of it", async (t) => {
   const world = await startWorldForTest(t);
   const repeats: (() => Promise<void>)[] = [];
   const send = async (method: string, path: string, body?: unknown) => {
     const key = withIdempotencyKey(`key-${repeats.length}`);
     const first = await sendRequest(world, method, path, body, key);
     assert.equal(first.status, 200);
-    repeats.push(async () =>
-      assert.deepEqual((await sendRequest(world, method, path, body, key)).body, first.body),
-    );
+    repeats.push(async () => {
+      const current = await world.get(`/holds/${first.body.data.id}`);
+      assert.notEqual(current.body.data.status, "active");
+      assert.deepEqual((await sendRequest(world, method, path, body, key)).body, current.body);
+    });
     return first;
   };
   const paths: string[] = [];
@@ -326,7 +329,7 @@ for (const when of ["before", "after"])
     assert.doesNotMatch(JSON.stringify(await make()), /Ada|basket|Leeds/);
   });
 
-test("a repeated request finds the customer of a hold that ended under rules without an index of holds", async (t) => {
+test("a repeated request never shows a hold as active that ended under rules without an index of holds", async (t) => {
   const world = await startWorldForTest(t);
   const rows = world.market.rows.bind(world.market);
   // As before rules 8, a search of the journal by the hold's id finds nothing.
@@ -336,5 +339,5 @@ test("a repeated request finds the customer of a hold that ended under rules wit
   const { body } = await make();
   advanceClock(world, 25 * 60 * 60);
   assert.equal((await world.get(`/holds/${body.data.id}`)).status, 404);
-  assert.deepEqual((await make()).body, body);
+  assert.deepEqual(statusAndReason(await make()), [404, "hold-not-found"]);
 });

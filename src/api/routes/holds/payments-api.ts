@@ -9,7 +9,7 @@ import { integer, string } from "../../http/schemas/replies.ts";
 import { holdReply } from "./schemas.ts";
 
 const refundCauseField = describe(
-  "Why Bazaar refused to create an order for a buyer's payment. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the hold does not have the version or total that your confirmation expected. `paid-twice` means that another payment came first. Any other value, such as `insufficient-stock`, says why the units can no longer be bought.",
+  "Why Bazaar refused to create an order for a buyer's payment. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the hold does not have the version or total that your confirmation expected. `paid-twice` means that another payment came first. `price-changed` means that the hold was released, and a price is no longer the hold's. `customer-erased` means that the hold's customer was erased. Any other value, such as `insufficient-stock`, says why the units can no longer be bought.",
   string,
 );
 

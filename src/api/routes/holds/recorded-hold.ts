@@ -16,8 +16,6 @@ export interface JournalHoldSearch {
   /** The position of the newest journal row about the hold, or 0 if none was found. */
   readonly recorded: number;
   readonly hold: HoldRow | undefined;
-  /** The hold as it ended, before any late payment changed it. */
-  readonly ended: HoldRow | undefined;
 }
 
 /**
@@ -35,7 +33,7 @@ export function findHoldInJournal(
   key: Hash128,
   through: Position,
   then: (search: JournalHoldSearch | undefined) => void,
-  before: JournalHoldSearch = { searched: 0, recorded: 0, hold: undefined, ended: undefined },
+  before: JournalHoldSearch = { searched: 0, recorded: 0, hold: undefined },
 ): void {
   const withinMs = requestTimeouts.readDeadlineMs;
   const query = { kind: "changes", key, after: before.searched, limit: rowsPerPage, withinMs } as const;
@@ -44,9 +42,7 @@ export function findHoldInJournal(
     if (page.kind !== "rows" || rows === undefined || page.next === undefined) return then(undefined);
     const { position: recorded = before.recorded, changes = [] } = rows.at(-1) ?? {};
     const hold = changes.flatMap((change) => ("hold" in change ? [change.hold] : [])).at(-1) ?? before.hold;
-    const ended =
-      before.ended ?? rows.flatMap((row) => row.changes).find((change) => change.kind === "hold-ended")?.hold;
-    const search = { searched: page.next, recorded, hold, ended };
+    const search = { searched: page.next, recorded, hold };
     return page.next < through
       ? findHoldInJournal(services, deadlineMs, key, through, then, search)
       : then(search);

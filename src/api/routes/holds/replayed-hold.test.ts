@@ -1,4 +1,4 @@
-/** Tries idempotency keys (docs/build/api.md) on drawn histories of a hold. Each repeated reply is compared with the first. */
+/** Tries idempotency keys (docs/build/api.md) on drawn histories of a hold. Each repeated reply is compared with the current hold, or else with the first reply. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as fc from "fast-check";
@@ -103,9 +103,7 @@ async function repeatAfterEachStep(world: World, history: readonly (Request | nu
       const first = await repeat();
       assert.ok(first.data || [404, 409].includes(Number(first.error?.code)), JSON.stringify(first));
       id ??= first.data.id;
-      for (const earlier of first.data ? sent : []) {
-        if (step.method === "PATCH" && "metadata" in step.body) earlier.mayDiffer.push("metadata");
-        if (n !== erasedAt) continue;
+      for (const earlier of first.data && n === erasedAt ? sent : []) {
         earlier.expected = without(earlier.expected, ["customer", "reference", "holdReference", "metadata"]);
         // These optional fields are shown only while an order has details, such as metadata.
         // A payment's callback shows the current order, whose revision the erasure raises.
@@ -113,12 +111,15 @@ async function repeatAfterEachStep(world: World, history: readonly (Request | nu
       }
       if (step.path.startsWith("/holds")) sent.push({ repeat, expected: first, mayDiffer: [] });
     }
+    const current = (await world.get(`/holds/${id}`)).body;
     for (const { repeat, expected, mayDiffer } of sent)
-      assert.deepEqual(without(await repeat(), mayDiffer), without(expected, mayDiffer));
+      if ((expected as { data?: { expiresAt?: string } }).data?.expiresAt)
+        assert.deepEqual(await repeat(), current);
+      else assert.deepEqual(without(await repeat(), mayDiffer), without(expected, mayDiffer));
   }
 }
 
-test("a repeated hold request gets its first reply, apart from what was erased and from replaced metadata", async () => {
+test("a repeated request shows its hold as it is now, and any other first reply without what was erased", async () => {
   const property = fc.property(histories, async (history) => {
     const world = await startWorld();
     world.market.overrideRules({ endedHoldTicks });

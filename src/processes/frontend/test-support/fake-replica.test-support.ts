@@ -15,6 +15,7 @@ import {
   latestRules,
   schema,
 } from "../../../app/schema.ts";
+import { currentHold } from "../../../features/holds/rules.ts";
 import type { HoldRow } from "../../../features/holds/tables.ts";
 import { holdRow, holdsTable } from "../../../features/holds/tables.ts";
 import type { WebhookRow } from "../../../features/webhooks/tables.ts";
@@ -224,7 +225,8 @@ export class FakeMarket {
         const known = this.#holds.findLast(
           ({ since, hold }) => since <= at && equalHash(hold.hold, query.hold),
         );
-        return write(known === undefined ? [] : [known.hold], holdRow.write);
+        const hold = at >= this.position ? currentHold(this.#market, query.hold) : known?.hold;
+        return write(hold === undefined ? [] : [hold], holdRow.write);
       }
       case "sales-report": {
         const [sums, report] = [new RevenueSums(), new RevenueReportBuilder(query.bounds)];
