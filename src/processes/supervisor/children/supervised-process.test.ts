@@ -169,6 +169,27 @@ test("the `process-resumed` event is emitted before the paused process continues
   while (isStoppedBySignal(pid)) await sleep(1);
 });
 
+test("each pause and each resumption is recorded once, whoever has sent the signal", {
+  skip: skipWithoutProc,
+}, async (t) => {
+  const kinds: string[] = [];
+  const { process: supervised, ready } = startSupervisedProcess(t, childScript, (kind) => kinds.push(kind));
+  await ready();
+  const pid = present(supervised.pid, "its id");
+  const pauses = [() => supervised.pause(), () => process.kill(pid, "SIGSTOP")];
+  const resumptions = [() => supervised.resume(), () => process.kill(pid, "SIGCONT")];
+  for (const signals of pauses.flatMap((pause) => resumptions.map((resume) => [pause, resume]))) {
+    kinds.length = 0;
+    for (const [i, send] of signals.entries()) {
+      send();
+      supervised.recordOutsideSignal();
+      while (isStoppedBySignal(pid) !== (i === 0)) await sleep(1);
+      supervised.recordOutsideSignal();
+    }
+    assert.deepEqual([kinds, supervised.life], [["process-paused", "process-resumed"], "ready"]);
+  }
+});
+
 test("the supervisor ignores messages of an unknown kind from a newer child process", async (t) => {
   const later = `process.send({ kind: "of a later version" });${childScript}`;
   const { process: supervised, ready } = startSupervisedProcess(t, later);

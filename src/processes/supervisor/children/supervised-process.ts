@@ -151,6 +151,8 @@ export class SupervisedProcess {
   /** True while `kill --stay-down` has sent SIGKILL, but the process has not exited yet. */
   #isBeingKilled = false;
   #isLogLost = false;
+  /** What /proc showed last. After `pause`, it takes a moment to show the stop. */
+  #wasStopped = false;
   /** The last crash that the process reported, with the child process (incarnation) that reported it. */
   #lastCrash: (Crash & { readonly child: Child }) | undefined;
   /** The child process that exited most recently. */
@@ -229,6 +231,7 @@ export class SupervisedProcess {
     this.#lifecycle = afterSpawn(this.#lifecycle);
     this.#isBeingKilled = false;
     this.#isLogLost = false;
+    this.#wasStopped = false;
     this.#failureFacts = {};
     this.#lastStatus = undefined;
     this.#startedAtMs = performance.now();
@@ -333,6 +336,7 @@ export class SupervisedProcess {
     }
     if (this.#child === undefined) return;
     this.#isBeingKilled ||= stayDown;
+    this.#wasStopped = false;
     this.emit({ kind: "process-killed" });
     this.#child.kill("SIGKILL");
   }
@@ -363,8 +367,21 @@ export class SupervisedProcess {
     // Emit the event before sending SIGCONT, so that it precedes all events of the resumed process on the timeline.
     this.emit({ kind: "process-resumed" });
     this.#child?.kill("SIGCONT");
+    this.#wasStopped = false;
     this.#setState("ready");
     return true;
+  }
+
+  /** Puts a SIGSTOP or SIGCONT from outside on the timeline. Call it at each SIGCHLD, which both signals cause. */
+  recordOutsideSignal(): void {
+    const isStopped = this.pid !== undefined && isStoppedBySignal(this.pid);
+    if (isStopped === this.#wasStopped) return;
+    this.#wasStopped = isStopped;
+    const { state } = this.#lifecycle;
+    if (isStopped && state === "ready") this.emit({ kind: "process-paused" });
+    if (isStopped || (state !== "ready" && state !== "paused")) return;
+    this.emit({ kind: "process-resumed" });
+    this.#setState("ready");
   }
 
   /** Do not restart the process when it exits. */

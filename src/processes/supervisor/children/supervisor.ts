@@ -105,7 +105,12 @@ export class Supervisor {
     this.isStandalone = plans.some(({ inline }) => inline !== undefined);
     this.#watchdog = this.isStandalone ? undefined : new Watchdog(run);
     for (const process of this.#processes) process.spawn();
+    if (!this.isStandalone) process.on("SIGCHLD", this.#recordOutsideSignals);
   }
+
+  readonly #recordOutsideSignals = (): void => {
+    for (const process of this.#processes) process.recordOutsideSignal();
+  };
 
   get isLeaderless(): boolean {
     return this.market.isLeaderless === true;
@@ -342,6 +347,7 @@ export class Supervisor {
    */
   async stop(): Promise<void> {
     this.stopWarnings ??= new Set();
+    process.off("SIGCHLD", this.#recordOutsideSignals);
     for (const process of this.#processes) process.disableRestart();
     for (const role of ["frontend", "catalog", "order"] as const) {
       const ofRole = this.#processes.filter(({ plan }) => plan.role === role);
