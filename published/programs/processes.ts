@@ -262,7 +262,7 @@ export async function startCourseFrontend(
     status: () => ({
       ...(router.leader !== undefined && { leader: router.leader }),
       cache: cache.counts,
-      contents: { cache: cache.inspect?.(), clients: record.answers },
+      contents: { cache: cache.inspect?.(), clients: record.answers, deadTiers: router.deadTiers },
       rssBytes: residentBytes(),
     }),
     stop: async () => {

@@ -31,6 +31,11 @@ export class LeaderRouter implements Router {
     return this.leader === undefined ? { kind: "none" } : { kind: "server", id: this.leader };
   };
 
+  /** A design with several attempts chooses a leader when a request needs one. */
+  get deadTiers(): Router["deadTiers"] {
+    return this.leader === undefined && this.#dependencies.design.attemptsMax === 1 ? ["order"] : [];
+  }
+
   nextCatalog(): Link {
     const [catalog] = this.#dependencies.catalogs.values();
     return present(catalog, "the only catalog");

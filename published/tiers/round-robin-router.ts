@@ -14,7 +14,7 @@ import {
 import { Trace } from "../protocol/trace.ts";
 import { pingTimeoutMs, type Router, type RouterDependencies } from "./router.ts";
 
-type Tier = "orders" | "catalogs";
+type Tier = "order" | "catalog";
 
 export class RoundRobinRouter implements Router {
   readonly leader = undefined;
@@ -28,7 +28,7 @@ export class RoundRobinRouter implements Router {
 
   constructor(dependencies: RouterDependencies) {
     this.#dependencies = dependencies;
-    this.#turns = { orders: [...dependencies.orders], catalogs: [...dependencies.catalogs] };
+    this.#turns = { order: [...dependencies.orders], catalog: [...dependencies.catalogs] };
   }
 
   /** An order server asks which catalog to use, so that no order server depends on one catalog. */
@@ -39,16 +39,21 @@ export class RoundRobinRouter implements Router {
         return { kind: "error", status: 400, message: "There is no catalog with this id." };
       return { kind: this.#crashed.delete(catalog) ? "done" : "none" };
     }
-    if (request.kind === "which-order-server") return { kind: "server", id: this.#takeTurn("orders")[0] };
+    if (request.kind === "which-order-server") return { kind: "server", id: this.#takeTurn("order")[0] };
     if (request.kind !== "which-catalog")
       throw new NoAnswer(`a front-end does not handle ${request.kind} requests`);
-    const [id, { name }] = this.#takeTurn("catalogs");
+    const [id, { name }] = this.#takeTurn("catalog");
     new Trace(this.#dependencies.emit, request.trace).log(`tells the order server that ${name} is next`);
     return { kind: "server", id };
   };
 
+  get deadTiers(): readonly Tier[] {
+    const isDead = (tier: Tier): boolean => this.#turns[tier].every(([, link]) => this.#down.has(link));
+    return (["order", "catalog"] as const).filter(isDead);
+  }
+
   nextCatalog(): Link {
-    return this.#takeTurn("catalogs")[1];
+    return this.#takeTurn("catalog")[1];
   }
 
   async ask(request: Request, trace: Trace): Promise<Reply> {
@@ -57,7 +62,7 @@ export class RoundRobinRouter implements Router {
     const link =
       request.kind === "query"
         ? present(orders.get((request.number % orders.size) + 1), "the order's server")
-        : this.#takeTurn("orders")[1];
+        : this.#takeTurn("order")[1];
     trace.log(`sends the request to ${link.name}`);
     return await trace.ask(link, request);
   }
@@ -85,7 +90,7 @@ export class RoundRobinRouter implements Router {
     const index = turns.findIndex(([, link]) => !this.#down.has(link));
     const server = turns[index];
     if (server === undefined)
-      throw new NoAnswer(`all ${tier === "orders" ? "order servers" : "catalogs"} are down`);
+      throw new NoAnswer(`all ${tier === "order" ? "order servers" : "catalogs"} are down`);
     turns.push(...turns.splice(0, index + 1));
     return server;
   }

@@ -1,5 +1,6 @@
 /** How a front-end of the published protocols chooses the server for a request. */
 import type { Design } from "../../src/protocol/designs.ts";
+import type { TierContents } from "../../src/protocol/tier-contents.ts";
 import type { Handler, Link, Reply, Request } from "../protocol/messages.ts";
 import type { Emit, Trace } from "../protocol/trace.ts";
 
@@ -17,6 +18,7 @@ export interface RouterDependencies {
 export interface Router {
   /** The id of the order replica that leads, if there is one. */
   readonly leader: number | undefined;
+  readonly deadTiers: NonNullable<TierContents["deadTiers"]>;
   /** Finds out which servers are alive. It is called at the start, and then at the design's interval, if it has one. */
   heartbeat(): Promise<void>;
   /** Sends an order or a query to an order server. Rejects with `NoAnswer` if its outcome is unknown. */

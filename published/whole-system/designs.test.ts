@@ -59,6 +59,20 @@ for (const protocol of ["toystore", "flask"] as const) {
   });
 }
 
+for (const protocol of ["asterix", "toystore", "flask", "pygmy"] as const) {
+  test(`${protocol} reports its order servers as dead exactly while orders fail after their return`, async () => {
+    const { world, buy, heartbeat } = await start(protocol);
+    const ids = protocol === "pygmy" ? [1, 2] : [1, 2, 3];
+    for (const id of ids) world.kill(`order-${id}`);
+    await heartbeat();
+    for (const id of ids) await world.startReplica(id);
+    const observe = async () => [world.frontEnd.router.deadTiers, await buy("a").catch(() => "failed")];
+    assert.deepEqual(await observe(), protocol === "asterix" ? [[], 200] : [["order"], "failed"]);
+    await heartbeat();
+    assert.deepEqual(await observe(), [[], 200]);
+  });
+}
+
 for (const [protocol, kept] of [
   ["toystore", "a"],
   ["flask", "b"],

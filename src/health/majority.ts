@@ -100,7 +100,7 @@ const spareReplicasText = (spare: number): string => {
 /** What this fault would do to orders, as a sentence. */
 export function describeFaultEffect(cluster: ClusterStatus, request: FaultRequest): string {
   if (cluster.engine === "course")
-    return "Nothing is safe with a published protocol. The screen Tiers shows what each tier holds, but does not compare the stock with the orders.";
+    return "Nothing is safe with a published protocol. The screen Tiers shows what each tier holds.";
   if (request.verb === "slow")
     return "Orders continue. They get slower if a majority needs the slow process.";
   const then = clusterAfterFault(cluster, request);

@@ -95,6 +95,8 @@ export interface TierContents {
   /** A front-end's cache, beginning with the next entry to be evicted. Absent if the cache is in Redis. */
   readonly cache?: { readonly size: number; readonly first: readonly CachedReply[] } | undefined;
   readonly clients?: ClientAnswers;
+  /** The tiers to which a front-end sends nothing, because none of their servers answered its last heartbeat. */
+  readonly deadTiers?: readonly ("order" | "catalog")[];
   readonly log?: OrderLogContents;
   /** Since an order server's start: its latest executions, and the latest pairs that belong to one request. */
   readonly executions?: {

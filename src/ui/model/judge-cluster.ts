@@ -2,8 +2,14 @@
  * Judges a cluster's state, for the live screens and for Replay. Bazaar's own markets are judged by the rules of their log,
  * and published systems by what their tiers hold and answer. A conclusion that needs an unknown fact is left out.
  */
-import { type ObservedCluster, unknownProcesses } from "../../health/observed-cluster.ts";
-import { findProblems, majorityProblem, type Problem, unsafeProtocolProblem } from "../../health/problems.ts";
+import { type ObservedCluster, seenContents, unknownProcesses } from "../../health/observed-cluster.ts";
+import {
+  bySeverity,
+  findProblems,
+  majorityProblem,
+  type Problem,
+  unsafeProtocolProblem,
+} from "../../health/problems.ts";
 import { tierProblems } from "./tier-verdicts.ts";
 
 export interface Judgment {
@@ -38,15 +44,24 @@ function orderProblems(cluster: ObservedCluster): readonly Problem[] {
   return [...(isFrontendDown(cluster) ? [noFrontendProblem] : []), ...majorityProblem(cluster)];
 }
 
+const deadTierProblems = ({ processes }: ObservedCluster): readonly Problem[] =>
+  [...seenContents(processes, "deadTiers").values()].flat().map((tier) => ({
+    severity: "critical",
+    title: `Orders fail: the front-end takes every ${tier} server for dead`,
+    outage: "Orders fail",
+    meaning: "None has answered its last heartbeat. It sends them no request until one answers the next.",
+  }));
+
 function judgePublished(cluster: ObservedCluster): Judgment {
-  const [seen, isDown] = [tierProblems(cluster), isFrontendDown(cluster)];
+  const seen = [...tierProblems(cluster), ...deadTierProblems(cluster)].toSorted(bySeverity);
+  const isDown = isFrontendDown(cluster);
   // Only Replay has `unknown`. The live screens name a user's own front-end as such.
   const isUnknown = cluster.unknown?.some(({ role }) => role === "frontend");
   const ofFrontend = isDown ? [noFrontendProblem] : isUnknown ? [partialStateProblem] : [];
   const problems = findProblems(cluster, [...ofFrontend, ...seen]).filter(
     (each) => each !== unsafeProtocolProblem,
   );
-  return { outage: isDown ? noFrontendProblem.outage : seen[0]?.title, problems };
+  return { outage: isDown ? noFrontendProblem.outage : (seen[0]?.outage ?? seen[0]?.title), problems };
 }
 
 export function judgeCluster(cluster: ObservedCluster): Judgment {

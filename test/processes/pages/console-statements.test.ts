@@ -309,6 +309,15 @@ const typicalFaults: Partial<Record<System, (trial: Trial, see: See) => Promise<
     await see("Processes", "The last order failed", "POST /api/orders got 500.");
     await heal(trial);
     await see("Replay", /^100 stale$/, "POST /api/orders got 500.");
+    // These signals come from outside, so the supervisor has not caused them.
+    await trial.market.pause("catalog-1");
+    trial.lives["catalog-1"] = "paused";
+    await check(trial);
+    for (const screen of ["Processes", "Replay"]) await see(screen, "catalog-1 is paused");
+    trial.market.signal("SIGCONT", await trial.market.processes("catalog"));
+    trial.lives["catalog-1"] = "ready";
+    await check(trial);
+    await see("Replay", "was resumed (SIGCONT)");
   },
   // Two leaders give one number to two orders.
   async asterix(trial, see) {
@@ -333,6 +342,19 @@ const typicalFaults: Partial<Record<System, (trial: Trial, see: See) => Promise<
     for (const name of ["order-2", "order-3"]) await act(trial, "start", name);
   },
   async pygmy(trial, see) {
+    const [servers, failing] = [["order-1", "order-2"], "the front-end takes every order server for dead"];
+    for (const name of servers) await act(trial, "pause", name);
+    await see("Processes", failing);
+    // The cut keeps a heartbeat from ending the state before the page has shown it.
+    for (const name of servers) await cut(trial, "frontend-1", name);
+    for (const name of servers) await act(trial, "resume", name);
+    await see("Processes", failing);
+    await see("Replay", failing);
+    await heal(trial);
+    const isFailing = (): boolean =>
+      judgeCluster(present(trial.page.view().cluster, "a status")).outage === "Orders fail";
+    await eventually("the next heartbeat", () => !isFailing(), settleTimeoutMs);
+    assert.equal((await trial.witness.order("Fox")).status, 200);
     await cut(trial, "catalog-1", "catalog-2");
     await trial.witness.order("Tux");
     await heal(trial);
