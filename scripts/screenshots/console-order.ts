@@ -14,6 +14,6 @@ export const consoleOrder: Scene = async (browser, cleanup) => {
   const slowest = await page.getByRole("rowheader").allTextContents();
   const delayed = slowest.find((number) => Number(number) >= ordersBeforePause);
   await clickButton(page, present(delayed, "an order that the pause has delayed"));
-  await page.getByText(/^It (probably )?waited because/).waitFor();
+  await page.getByText(/^It waited for an election/).waitFor();
   return await screenshotDownTo(page.getByRole("listitem").filter({ hasText: "was elected" }).first(), 0);
 };

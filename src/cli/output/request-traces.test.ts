@@ -22,7 +22,7 @@ const sentStep: ReportedEvent = [
 ];
 const answeredEvent = { kind: "request-answered", request, route: "POST /orders", status: 200 } as const;
 
-test("a request's trace shows its steps, the cache invalidations that it caused, and the likely reason for a delay", () => {
+test("a request's trace shows its steps, the cache invalidations that it caused, and a fault that it does not blame", () => {
   const traces = collectTraces(
     [
       300,
@@ -53,9 +53,35 @@ test("a request's trace shows its steps, the cache invalidations that it caused,
       '    301.0 ms  frontend-2  invalidation: drops "fox" from its cache',
       "    302.0 ms  frontend-1  answers 200",
       "    303.0 ms  order-3     gets the acknowledgement of order-1: entry 7 is on its disk",
-      "              It probably waited because order-2 was paused (SIGSTOP).",
+      "              At that time, order-2 was paused.",
     ],
   );
+});
+
+test("a slow request's trace names an election only if the request was appended after it", () => {
+  const lines = singleItemList("fox");
+  const appended = {
+    kind: "entry-appended",
+    request,
+    action: "buy",
+    lines,
+    entry: 7,
+    position: 9,
+    commands: 1,
+  } as const;
+  const lastLine = (appendedAt: number): string | undefined =>
+    collectTraces(
+      receivedStep,
+      sentStep,
+      [100, "order-1", { kind: "state-changed", state: "leader", term: 2, leader: 1 }],
+      [appendedAt, "order-1", appended],
+      [200, "frontend-1", answeredEvent],
+    )
+      .takeFinished(1_000)
+      .flatMap((trace) => stepLines(trace, false))
+      .at(-1);
+  assert.match(lastLine(150) ?? "", /It waited for an election: order-1 was elected LEADER in term 2\.$/);
+  assert.match(lastLine(50) ?? "", /answers 200$/);
 });
 
 test("traces are printed in the order in which requests were answered, even if an earlier trace is still incomplete", () => {

@@ -1,5 +1,5 @@
 /** Formats the trace of a request for `watch --requests` and `demo`. This module does no I/O. */
-import { describeDelayCause, slowOrderMs } from "../../ui/model/trace.ts";
+import { awaitedElection, faultsBetween, faultsSentence, slowOrderMs } from "../../ui/model/trace.ts";
 import { eventLine, eventParts, timeOfDay } from "./event-text.ts";
 import { eventsOfKind, type RequestTrace } from "./request-traces.ts";
 
@@ -12,7 +12,7 @@ function findResponse({ steps }: RequestTrace) {
 
 /**
  * Formats each step of a trace as a line, with the time since the request arrived. For a slow request, a last line
- * gives the likely reason.
+ * names the election that it waited for, and the faults that began meanwhile.
  */
 export function stepLines(trace: RequestTrace, coloured: boolean): readonly string[] {
   const [received, ...steps] = trace.steps;
@@ -23,8 +23,13 @@ export function stepLines(trace: RequestTrace, coloured: boolean): readonly stri
   // A slow request without intermediate steps is not treated as delayed: it may have waited on purpose, as a long poll
   // of the change feed does.
   const isDelayed = steps.length > 1 && (findResponse(trace)?.tookMs ?? 0) >= slowOrderMs;
-  const reason = isDelayed ? describeDelayCause(trace.events.map(eventParts)) : undefined;
-  return reason === undefined ? lines : [...lines, `${" ".repeat(timeWidth)}  ${reason}`];
+  if (!isDelayed) return lines;
+  const appendedAt = eventsOfKind(steps, "entry-appended").at(-1)?.at ?? 0;
+  const note = [
+    awaitedElection(trace.events.map(eventParts), received?.at ?? 0, appendedAt) ?? [],
+    faultsSentence(faultsBetween(trace.events, 0, Number.POSITIVE_INFINITY)) ?? [],
+  ].flat();
+  return note.length === 0 ? lines : [...lines, `${" ".repeat(timeWidth)}  ${note.join(" ")}`];
 }
 
 /** Formats a trace as a heading, one line per step, and an empty line. */

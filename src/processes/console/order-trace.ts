@@ -88,8 +88,8 @@ export async function traceOrder(
   const shown = body.data.status === "cancelled" ? undefined : Number(reply.headers.get("bazaar-position"));
   const position = found.position ?? shown;
   const timing = live.orderTiming(number);
-  const appended = found.entry?.at ?? Date.parse(body.data.at);
-  const from = timing?.sentAt ?? appended;
+  const appendedAt = found.entry?.at ?? Date.parse(body.data.at);
+  const from = timing?.sentAt ?? appendedAt;
   const to = from + (timing?.tookMs ?? 0);
   const past = readLoggedEvents(join(directory, "logs"));
   const isLeader = ({ event }: (typeof past)[number], term: number): boolean =>
@@ -99,9 +99,10 @@ export async function traceOrder(
   return {
     order: body.data,
     ...found,
+    appendedAt,
     ...(position !== undefined && { position }),
     ...(leader !== undefined && { leader }),
-    holders: leader === undefined ? [] : leaseHolders(past, leader, appended),
+    holders: leader === undefined ? [] : leaseHolders(past, leader, appendedAt),
     ...(timing !== undefined && { timing }),
     replicas: position === undefined ? [] : live.commits.timesOf(position),
     events: live.describeEvents(

@@ -29,33 +29,31 @@ const electedEvent = {
   text: "was elected",
 } as const;
 
-test("the explanation of a slow order names the fault and the newly elected leader that answered the order", () => {
-  const events = [killedEvent, electedEvent];
-  assert.match(
-    explainOrderDelay({ timing: makeOrderTiming(900), events, faults: [] }),
-    /because order-3 was killed\. Then order-2 was elected/,
-  );
-  assert.match(explainOrderDelay({ timing: makeOrderTiming(20), events, faults: [] }), /usual way/);
-  assert.match(
-    explainOrderDelay({ timing: makeOrderTiming(900), events: [], faults: [] }),
-    /cause is unknown/,
-  );
-  assert.match(explainOrderDelay({ events, faults: [] }), /client is unknown/);
-});
-
-test("a failover explains a slow order only if the order waited during it", () => {
-  const explain = (killedAt: number, electedAt: number): string =>
-    explainOrderDelay({
+test("an order waited for an election only if that lay between its sending and its entry, and for no fault", async () => {
+  const times = fc.integer({ min: -50, max: 50 });
+  const property = fc.property(times, times, fc.nat(50), (killedAt, electedAt, appendedAt) => {
+    const text = explainOrderDelay({
       timing: makeOrderTiming(200),
-      faults: [],
+      appendedAt,
+      faults: ["order-1 was paused"],
       events: [
         { ...killedEvent, at: killedAt },
         { ...electedEvent, at: electedAt },
       ],
     });
-  assert.match(explain(201, 300), /cause is unknown/);
-  assert.match(explain(-300, -1), /cause is unknown/);
-  assert.match(explain(-300, 150), /^It waited because order-3 was killed/);
+    const wait =
+      0 <= electedAt && electedAt <= appendedAt
+        ? "It waited for an election: order-2 was elected."
+        : "It took 200 ms, and what it waited for was not seen.";
+    assert.equal(text, `${wait} At that time, order-1 was paused.`);
+  });
+  await fc.assert(property, { seed: testSeed });
+});
+
+test("a quick order gets no explanation, and another client's order no time", () => {
+  const trace = { appendedAt: 5, events: [], faults: [] };
+  assert.equal(explainOrderDelay({ ...trace, timing: makeOrderTiming(20) }), "It took 20 ms.");
+  assert.match(explainOrderDelay(trace), /does not know how long it waited\.$/);
 });
 
 test("the console counts a front-end as a lease holder from the grant until the lease ends or the leader restarts", () => {
@@ -112,6 +110,7 @@ test("a trace names exactly the faults that held while the order waited, however
     );
     const text = explainOrderDelay({
       ...(tookMs && { timing: makeOrderTiming(tookMs) }),
+      appendedAt: 0,
       events: [],
       faults: found,
     });

@@ -23,6 +23,8 @@ export interface OrderTrace {
    */
   readonly entry?: LogEntry;
   readonly unknown?: string;
+  /** When the leader appended the order, in Unix milliseconds. */
+  readonly appendedAt: number;
   /** The replica that appended the entry. */
   readonly leader?: string;
   /**
@@ -101,53 +103,38 @@ export function leaseHolders(
   return [...new Set(sessions.values())].sort();
 }
 
-const normalOperationEventKinds = new Set([
-  "entries-committed",
-  "items-invalidated",
-  "lease-granted",
-  "peer-connected",
-]);
-
 /** An order that takes longer than this counts as slow. */
 export const slowOrderMs = 100;
 
-const isElection = ({ kind, tone }: FormattedEvent): boolean => kind === "state-changed" && tone === "good";
-
-/** Why an order was slow, and which faults held meanwhile. */
-export function explainOrderDelay({
-  timing,
-  events,
-  faults,
-}: Pick<OrderTrace, "timing" | "events" | "faults">): string {
-  const list = new Intl.ListFormat("en").format(faults);
-  const meanwhile = faults.length === 0 ? "" : ` At that time, ${list}.`;
-  if (timing === undefined) return `Its client is unknown, so nobody knows how long it waited.${meanwhile}`;
-  if (timing.tookMs < slowOrderMs) return `It took its usual way: nothing delayed it.${meanwhile}`;
-  const { sentAt, tookMs } = timing;
-  const untilAnswer = events.filter(({ at }) => at <= sentAt + tookMs);
-  const during = untilAnswer.filter(({ at }) => at >= sentAt);
-  // A failure before the order counts only if the election that followed it ended while the order waited.
-  const sinceElection = untilAnswer.slice(
-    untilAnswer.findLastIndex((event) => event.at < sentAt && isElection(event)) + 1,
+/**
+ * Names the election that a request waited for: the last one between its sending and its entry in the log. No other event
+ * shows a cause. A fault may have delayed nothing, as at a follower that the majority did not need.
+ */
+export function awaitedElection(
+  events: readonly FormattedEvent[],
+  sentAt: number,
+  appendedAt: number,
+): string | undefined {
+  // An entry's time has no fraction of a millisecond.
+  const elected = events.findLast(
+    ({ kind, tone, at }) =>
+      kind === "state-changed" && tone === "good" && at >= sentAt && Math.floor(at) <= appendedAt,
   );
-  const cause = describeDelayCause(during.some(isElection) ? sinceElection : during);
-  if (cause !== undefined) return cause + meanwhile;
-  return faults.length > 0
-    ? `It probably waited because ${list}.`
-    : "No failure or election was seen while it waited, so the cause is unknown.";
+  return elected && `It waited for an election: ${elected.process} ${elected.text}.`;
 }
 
-/** Finds the failure or election in `events` that probably delayed a request, and describes it in words. */
-export function describeDelayCause(events: readonly FormattedEvent[]): string | undefined {
-  const during = events.filter(({ kind }) => !normalOperationEventKinds.has(kind));
-  const faults = during.filter(
-    ({ tone, kind }) => tone === "bad" || /paused|cut|slowed|transferred/.test(kind),
-  );
-  const [cause] = faults;
-  const waited = faults.every(({ process }) => process === cause?.process) ? "waited" : "probably waited";
-  const elected = during.find((event) => isElection(event) && event.at >= (cause?.at ?? 0));
-  if (cause !== undefined && elected !== undefined)
-    return `It ${waited} because ${cause.process} ${cause.text}. Then ${elected.process} ${elected.text} and answered it.`;
-  if (cause !== undefined) return `It probably waited because ${cause.process} ${cause.text}.`;
-  return elected && `It waited for an election: ${elected.process} ${elected.text}.`;
+export const faultsSentence = (faults: readonly string[]): string | undefined =>
+  faults.length === 0 ? undefined : `At that time, ${new Intl.ListFormat("en").format(faults)}.`;
+
+/** What an order waited for, and which faults held meanwhile. */
+export function explainOrderDelay(
+  trace: Pick<OrderTrace, "timing" | "appendedAt" | "events" | "faults">,
+): string {
+  const { timing, appendedAt, events, faults } = trace;
+  const wait =
+    timing === undefined
+      ? "The console did not place it, and does not know how long it waited."
+      : (awaitedElection(events, timing.sentAt, appendedAt) ??
+        `It took ${Math.round(timing.tookMs)} ms${timing.tookMs < slowOrderMs ? "" : ", and what it waited for was not seen"}.`);
+  return `${wait} ${faultsSentence(faults) ?? ""}`.trim();
 }

@@ -146,7 +146,7 @@ function OrderTraceView(props: ScreenProps & { readonly number: string }): JSX.E
         </ol>
         {data.unknown !== undefined && <p class="muted">{data.unknown}</p>}
         {data.replicas.length === 0 && (
-          <p class="muted">Nobody watched when it was placed, so it is not known when each replica had it.</p>
+          <p class="muted">The console has not seen when each replica had it.</p>
         )}
         {data.replicas.length > 0 && (
           <p class="muted">
