@@ -225,12 +225,16 @@ export class PlaygroundRun {
   view(version: string): PlaygroundView {
     const { bazaar, published } = this.#systems;
     const { record } = this;
+    const [previousUs, nextUs] = [
+      this.#actions.at(-1)?.atUs ?? 0,
+      this.#nextRecordedAction?.atUs ?? record.untilUs,
+    ];
     return {
       seed: record.seed,
       elapsedMs: this.#nowUs / 1_000,
       reachedMs: record.untilUs / 1_000,
       link: encodeLink(version, record),
-      replay: this.#isReplaying ? { untilMs: record.untilUs / 1_000 } : undefined,
+      replay: this.#isReplaying ? { previousMs: previousUs / 1_000, nextMs: nextUs / 1_000 } : undefined,
       buyers: bazaar.buyers.crowdSize,
       story: this.#story?.view(),
       bazaar: bazaar.view(),

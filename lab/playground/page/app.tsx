@@ -4,7 +4,7 @@ import { EmptyState, Select } from "../../../src/ui/shared/parts.tsx";
 import { storyTitles, systemNames } from "../protocol.ts";
 import { ActionControls, CopyLink } from "./action-controls.tsx";
 import { Explanation } from "./explanation.tsx";
-import type { Player, PlayerProps } from "./player.ts";
+import { type Player, type PlayerProps, sharedPauseMsMax } from "./player.ts";
 import { StoryIntroduction, StorySteps } from "./story.tsx";
 import { SystemDetails } from "./system-details.tsx";
 import { SystemPanel, verdictMarks } from "./system-panel.tsx";
@@ -31,6 +31,16 @@ function Headline(props: PlayerProps): JSX.Element {
       <span class="muted">{story.begun === 0 ? invitation : `${story.begun}/${story.steps.length}`}</span>{" "}
       {story.steps[story.begun - 1]?.title}
     </h2>
+  );
+}
+
+function SharedRunNote({ view }: Pick<PlayerProps, "view">): JSX.Element {
+  return (
+    <p class="shared" role="status">
+      {view.replay
+        ? `This is the replay of a shared run. It skips pauses after ${sharedPauseMsMax / 1_000} s. Any action of yours ends it.`
+        : "The replay of the shared run has ended. You can go on from here."}
+    </p>
   );
 }
 
@@ -84,7 +94,7 @@ function Details(props: PlayerProps): JSX.Element {
 }
 
 export function App({ player }: { readonly player: Player }): JSX.Element {
-  const { view, failure, isBusy } = player.state;
+  const { view, failure, isBusy, isShared } = player.state;
   return (
     <main class="app stack" data-busy={isBusy}>
       <div class="stage">
@@ -93,6 +103,7 @@ export function App({ player }: { readonly player: Player }): JSX.Element {
           <StoryChoice player={player} />
           {view && <Headline player={player} view={view} />}
         </header>
+        {view && isShared && <SharedRunNote view={view} />}
         {failure !== "" && (
           <p class="card failure" role="alert">
             {failure}

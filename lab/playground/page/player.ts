@@ -30,6 +30,8 @@ export interface PlayerState {
   readonly target: number | undefined;
   readonly speed: Speed;
   readonly isStopped: boolean;
+  /** Whether the run comes from a link, and the user has not acted in it. */
+  readonly isShared: boolean;
   readonly showsRoutine: boolean;
   /** The system that a narrow screen shows. */
   readonly chosenSystem: SystemName;
@@ -49,6 +51,8 @@ const advanceMsMax = 1_000;
 const realTimeFrameMs = 80;
 /** The rate of the speed `follow` between a story's messages. It lets the audience watch the timers run out. */
 const storyIdleRate = 1 / 4;
+/** A shared run plays this long after each action, which is enough for an election, and then skips to the next. */
+export const sharedPauseMsMax = 2_000;
 const seedMax = 1_000_000;
 const narrowScreen = matchMedia("(width < 900px)");
 export const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
@@ -69,6 +73,7 @@ export class Player {
     target: undefined,
     speed: "follow",
     isStopped: true,
+    isShared: false,
     showsRoutine: false,
     chosenSystem: "published",
     isBusy: false,
@@ -133,9 +138,10 @@ export class Player {
       );
       const isStory = view.story !== undefined && link.startsWith("story=");
       const slides = isStory ? [{ view, sentences: {}, speakers: [] }] : [];
-      this.set({ view, slides, position: 0, target: undefined, isStopped: isStory });
+      const isShared = !isStory && view.replay !== undefined;
+      this.set({ view, slides, position: 0, target: undefined, isStopped: isStory, isShared });
       // Slowed down for each message, a shared run could take many minutes.
-      if (!isStory && view.replay) this.set({ speed: "real" });
+      if (isShared) this.set({ speed: "real" });
       if (!isStory) return;
       // An action that was still under way may have replaced the story's link.
       if (this.#lastOpened === link) this.saveLinkToAddressBar();
@@ -155,7 +161,7 @@ export class Player {
       if (this.slide) await this.#seek(this.#msAt(this.#state.position));
       const view = await this.#ask({ kind: "act", action });
       const isStopped = this.#state.isStopped && !this.slide;
-      this.set({ view, slides: [], position: 0, target: undefined, isStopped });
+      this.set({ view, slides: [], position: 0, target: undefined, isStopped, isShared: false });
       this.saveLinkToAddressBar();
     });
   }
@@ -240,14 +246,19 @@ export class Player {
   }
 
   async #runFrame(passedMs: number): Promise<void> {
-    const { view, speed, isStopped, target } = this.#state;
+    const { view, speed, isStopped, isShared, target } = this.#state;
     if (view === undefined || (isStopped && target === undefined)) return;
     const ms = passedMs * this.rate;
     if (target !== undefined) return await this.#runTowards(target, view, view.elapsedMs + ms);
     if (this.slide === undefined) {
       const stopsAtMessage = speed === "follow" && view.buyers === 0;
-      this.set({ view: await this.#ask({ kind: "advance", ms, stopsAtMessage }) });
-      if (view.replay && !this.#state.view?.replay) this.set({ isStopped: true });
+      const { replay, elapsedMs, story } = view;
+      const isIdle =
+        replay && story?.state !== "running" && elapsedMs - replay.previousMs >= sharedPauseMsMax;
+      const request: WorkerRequest =
+        isShared && isIdle ? { kind: "seek", ms: replay.nextMs } : { kind: "advance", ms, stopsAtMessage };
+      this.set({ view: await this.#ask(request) });
+      if (replay && !this.#state.view?.replay) this.set({ isStopped: true });
       return;
     }
     this.#msOnSlide += passedMs;

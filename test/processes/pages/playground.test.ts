@@ -272,6 +272,28 @@ test("the playground works offline from a single HTML file", { skip: skipWithout
     assert.equal(await button("Start a new run").count(), 0);
   });
 
+  await t.test("a shared link says that it replays, and skips its sender's idle minute", async () => {
+    const idle = async (seconds: number): Promise<void> => {
+      for (let i = 0; i < seconds; i++) await simulation.ask({ kind: "advance", ms: 1_000 });
+    };
+    await simulation.ask({ kind: "start", seed: 1 });
+    await idle(30);
+    await simulation.act({ kind: "buy", item: "Lamp", quantity: 1 });
+    await idle(30);
+    const { link, published, bazaar } = await simulation.act({ kind: "look-up", item: "Lamp" }, 100);
+    await page.goto(`${address}#${link}`);
+    await page.getByText("This is the replay of a shared run.").waitFor();
+    await page.evaluate("scrollTo(0, 0)");
+    assert.deepEqual((await readStage(page)).misplaced, []);
+    await page.getByText("The replay of the shared run has ended.").waitFor({ timeout: 30_000 });
+    assert.deepEqual(
+      (await texts("#hashes"))[0]?.split(" ").map((hash) => Number.parseInt(hash, 16)),
+      [published.hash, bazaar.hash],
+    );
+    await press("Look up");
+    assert.deepEqual(await texts(".shared"), []);
+  });
+
   await t.test(
     "docs/course/playground.md has the stories' real titles, and names buttons that were pressed",
     () => {
