@@ -1,7 +1,6 @@
 /** A demo storefront with two buyers side by side. If both try to buy the last unit, only one gets it. */
 
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 import { type ApiError, userFacingErrorMessage } from "../../model/error-message.ts";
 import { formatDuration, formatInteger, plural } from "../../shared/format.ts";
 import {
@@ -25,6 +24,7 @@ import {
   StaleDataWarning,
 } from "../../shared/parts.tsx";
 import { QueuesNote } from "../../shared/queues-note.tsx";
+import { useTabState } from "./use-tab-state.ts";
 
 const refreshMs = 2_000;
 const holdSeconds = 300;
@@ -37,7 +37,7 @@ interface BuyerActionResult {
   readonly order?: number;
 }
 
-type ResultsByBuyer = Readonly<Record<Buyer, readonly BuyerActionResult[]>>;
+type ResultsByBuyer = Partial<Record<Buyer, readonly BuyerActionResult[]>>;
 const buyers = ["Ana", "Ben"] as const;
 type Buyer = (typeof buyers)[number];
 
@@ -50,14 +50,14 @@ interface BuyerWindowProps extends ScreenProps {
 }
 
 function BuyerWindow({ state, actions, buyer, item, results, buy, tell }: BuyerWindowProps): JSX.Element {
-  const [hold, setHold] = useState<Hold>();
+  const [hold, setHold] = useTabState<Pick<Hold, "id">>(`hold of ${buyer}`);
   const mayBuy = state.rights.control;
   const reserve = async (): Promise<void> => {
     actions.confirmSimulation();
     const requested = { name: item.name, quantity: 1, expiresIn: holdSeconds, customer: buyer };
     const reply = await actions.market("POST", "holds", requested);
     if (reply.status === 200) {
-      setHold(unwrapReply<Hold>(reply));
+      setHold({ id: unwrapReply<Hold>(reply).id });
       tell({ isGood: true, text: `reserved for ${holdSeconds / 60} minutes` });
     } else tell({ isGood: false, text: replyErrorMessage(reply.body) });
   };
@@ -123,9 +123,9 @@ interface RemovedStock {
 export function ShopScreen(props: ScreenProps): JSX.Element {
   const { state, actions } = props;
   const { resource, rights } = state;
-  const [chosen, setChosen] = useState<string>();
-  const [removed, setRemoved] = useState<RemovedStock>();
-  const [results, setResults] = useState<ResultsByBuyer>({ Ana: [], Ben: [] });
+  const [chosen, setChosen] = useTabState<string>("shop's item");
+  const [removed = [], , updateRemoved] = useTabState<readonly RemovedStock[]>("removed stock");
+  const [results = {}, , updateResults] = useTabState<ResultsByBuyer>("buyers' results");
   const {
     data: items,
     failure,
@@ -139,7 +139,10 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
       </EmptyState>
     );
   const tell = (buyer: Buyer, result: BuyerActionResult): void => {
-    setResults((before) => ({ ...before, [buyer]: [result, ...before[buyer]].slice(0, shownResultsMax) }));
+    updateResults((before) => ({
+      ...before,
+      [buyer]: [result, ...(before?.[buyer] ?? [])].slice(0, shownResultsMax),
+    }));
     reload();
   };
   const buy = async (buyer: Buyer): Promise<void> => {
@@ -149,8 +152,14 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
     const { number } = unwrapReply<Order>(reply);
     tell(buyer, { isGood: true, text: `bought in ${formatDuration(reply.tookMs)}`, order: number });
   };
-  const restock = async (id: number, delta: number): Promise<void> => {
-    unwrapReply(await actions.market("PATCH", `${resource}/${id}`, { delta }));
+  const noteRemoved = ({ id, name, quantity }: RemovedStock): void => {
+    updateRemoved((before = []) => {
+      const total = quantity + (before.find((each) => each.id === id)?.quantity ?? 0);
+      return [
+        ...before.filter((each) => each.id !== id),
+        ...(total > 0 ? [{ id, name, quantity: total }] : []),
+      ];
+    });
     reload();
   };
   const leaveOne = async (): Promise<void> => {
@@ -159,7 +168,7 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
     for (let tries = 0; ; tries++) {
       const earlier = actions
         .unanswered<{ delta: number }>("PATCH", `${resource}/${id}`)
-        .find(({ delta }) => delta !== removed?.quantity);
+        .find(({ delta }) => delta !== removed.find((each) => each.id === id)?.quantity);
       const current = (await loadItems(actions, resource)).find((each) => each.id === id) ?? item;
       const quantity = earlier ? -earlier.delta : current.quantity - 1;
       if (quantity === 0) return reload();
@@ -167,13 +176,12 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
       // A 409 means that somebody bought units since the stock was read.
       if (reply.status === 409 && tries < stockChangeRetriesMax) continue;
       unwrapReply(reply);
-      if (quantity > 0) setRemoved({ id, name, quantity });
-      return reload();
+      return noteRemoved({ id, name, quantity });
     }
   };
-  const putBack = async ({ id, quantity }: RemovedStock): Promise<void> => {
-    await restock(id, quantity);
-    setRemoved(undefined);
+  const putBack = async ({ id, name, quantity }: RemovedStock): Promise<void> => {
+    unwrapReply(await actions.market("PATCH", `${resource}/${id}`, { delta: quantity }));
+    noteRemoved({ id, name, quantity: -quantity });
   };
   return (
     <div class="stack">
@@ -192,12 +200,13 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
             disabled={!rights.control || !hasSimpleStock(item)}
             run={leaveOne}
           />
-          {removed !== undefined && (
+          {removed.map((stock) => (
             <ActionButton
-              label={`Put ${plural(removed.quantity, "unit")} of ${removed.name} back`}
-              run={() => putBack(removed)}
+              key={stock.id}
+              label={`Put ${plural(stock.quantity, "unit")} of ${stock.name} back`}
+              run={() => putBack(stock)}
             />
-          )}
+          ))}
           <ActionButton
             label="Both buy at the same moment"
             kind="primary"
@@ -231,7 +240,7 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
             key={buyer}
             buyer={buyer}
             item={item}
-            results={results[buyer]}
+            results={results[buyer] ?? []}
             buy={() => buy(buyer)}
             tell={(result) => tell(buyer, result)}
           />
