@@ -23,7 +23,7 @@ const allowedRequests: ReadonlySet<ControlRequest["verb"]> = new Set([
   "heal",
 ]);
 
-export const askProcess = async (directory: string, name: string) =>
+const askProcess = async (directory: string, name: string) =>
   (await askStatus(directory)).processes.find((each) => each.name === name);
 
 /**

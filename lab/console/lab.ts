@@ -5,8 +5,7 @@
 import type { Frame } from "../../src/ui/model/frames.ts";
 import { lessons } from "../lessons/lessons.ts";
 import { injectFault } from "./faults.ts";
-import { runLessonScript } from "./lesson-attacks.ts";
-import { lessonProgress, runProgress } from "./lesson-progress.ts";
+import { lessonProgress, runLesson } from "./lesson-progress.ts";
 import { createShoppers, type ShopperOptions } from "./shoppers.ts";
 
 /**
@@ -26,16 +25,14 @@ export interface ConsoleLab {
 export function openLab(directory: string, options: ShopperOptions): ConsoleLab {
   const shoppers = createShoppers(options);
   let isAttacking = false;
-  const runLesson = async (number: unknown): Promise<unknown> => {
+  const runOneLesson = async (number: unknown): Promise<unknown> => {
     const lesson = lessons[Number(number) - 1];
     if (typeof number !== "number" || lesson === undefined)
       throw new Error(`There is no such lesson. Choose one from 1 to ${lessons.length}.`);
     if (isAttacking) throw new Error("Another lesson is under way. Wait for it to finish, then try again.");
     isAttacking = true;
     try {
-      const startedAt = Date.now();
-      await runLessonScript({ directory, ...options }, number);
-      return await runProgress(directory, lesson, startedAt);
+      return await runLesson({ directory, ...options }, lesson);
     } finally {
       isAttacking = false;
     }
@@ -51,9 +48,9 @@ export function openLab(directory: string, options: ShopperOptions): ConsoleLab 
         shoppers.setRate(rate);
         return {};
       }
-      if (path === "lessons") return await lessonProgress(directory);
+      if (path === "lessons") return await lessonProgress({ directory, ...options });
       if (path === "lesson")
-        return await runLesson((body as { readonly number?: unknown } | undefined)?.number);
+        return await runOneLesson((body as { readonly number?: unknown } | undefined)?.number);
       throw new Error("The console's lab has no endpoint at this path. Check the URL of the request.");
     },
   };

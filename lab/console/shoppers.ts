@@ -24,7 +24,7 @@ import { call, dataOf } from "../harness/http.ts";
 import { type RunningShop, startShop } from "../shopper/main.ts";
 import type { ShopReport } from "../shopper/report.ts";
 import { findItemsSafeToOrder } from "./items-safe-to-order.ts";
-import type { LessonMarket } from "./lesson-attacks.ts";
+import type { LessonMarket } from "./lesson-driver.ts";
 import {
   areClientErrorsExpected,
   type Contradiction,

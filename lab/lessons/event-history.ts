@@ -1,5 +1,7 @@
 /** Searches a market's past events by kind and time, for the checks of the lessons. */
+import { electedLeader } from "../../src/protocol/leader.ts";
 import type { TimelineEvent } from "../../src/protocol/timeline.ts";
+import { applyEvent, emptyReplayState, type ReplayState } from "../../src/ui/model/recording.ts";
 
 type Event = TimelineEvent["event"];
 
@@ -14,16 +16,25 @@ type EventPredicate<Kind extends Event["kind"]> = (happened: EventOf<Kind>) => b
 
 export class EventHistory {
   readonly #eventsByKind: ReadonlyMap<Event["kind"], readonly TimelineEvent[]>;
+  readonly #states: readonly { readonly sinceMs: number; readonly state: ReplayState }[];
 
   /** `events` must be in chronological order. */
   constructor(events: readonly TimelineEvent[]) {
     this.#eventsByKind = Map.groupBy(events, ({ event }) => event.kind);
+    let state = emptyReplayState;
+    this.#states = events.map((event) => {
+      state = applyEvent(state, event);
+      return { sinceMs: event.at, state };
+    });
   }
 
-  /** The events from `atMs` on. All changes of state are kept, because they tell who led then. */
-  since(atMs: number): EventHistory {
-    const all = [...this.#eventsByKind.values()].flat();
-    return new EventHistory(all.filter(({ at, event }) => at >= atMs || event.kind === "state-changed"));
+  /** The processes and links just before a time, as Replay shows them. */
+  stateBefore(atMs: number): ReplayState {
+    return this.#states.findLast(({ sinceMs }) => sinceMs < atMs)?.state ?? emptyReplayState;
+  }
+
+  leaderBefore(atMs: number): string | undefined {
+    return electedLeader(Object.values(this.stateBefore(atMs).rows).filter((row) => row !== null))?.name;
   }
 
   /**
@@ -54,9 +65,12 @@ export class EventHistory {
     return this.allAfter(Number.NEGATIVE_INFINITY, kind).findLast((each) => each.at < beforeMs && fits(each));
   }
 
-  /** The last election before a time. */
-  electionBefore(atMs: number): EventOf<"state-changed"> | undefined {
-    return this.lastBefore(atMs, "state-changed", ({ event }) => event.state === "leader");
+  electionOf(term: number): EventOf<"state-changed"> | undefined {
+    return this.firstAfter(
+      0,
+      "state-changed",
+      ({ event }) => event.state === "leader" && event.term === term,
+    );
   }
 
   /** The first election after a time. */
@@ -66,10 +80,6 @@ export class EventHistory {
 
   /** Finds the first kill after `atMs` whose victim was the leader at that moment. */
   nextLeaderKill(atMs: number): EventOf<"process-killed"> | undefined {
-    return this.firstAfter(
-      atMs,
-      "process-killed",
-      ({ at, process }) => this.electionBefore(at)?.process === process,
-    );
+    return this.firstAfter(atMs, "process-killed", ({ at, process }) => this.leaderBefore(at) === process);
   }
 }

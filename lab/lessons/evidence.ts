@@ -5,6 +5,7 @@
 
 import { join, resolve } from "node:path";
 import type { CommandOf, Reply } from "../../src/app/schema.ts";
+import { usesEmbeddedLog } from "../../src/health/majority.ts";
 import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-failure.ts";
 import { quoteCommand } from "../../src/lib/command-to-type.ts";
 import { referenceText } from "../../src/market/items/item-reference.ts";
@@ -15,21 +16,25 @@ import { askStatus } from "../../src/processes/supervisor/control/control-client
 import { EventHistory } from "./event-history.ts";
 import type { LessonEvidence, LessonRequest } from "./lesson.ts";
 
+const newMarketAdvice = (): string =>
+  `Start a new market for the lessons: ${quoteCommand("up", "--data lessons")}, and add \`--data lessons\` to every subcommand.`;
+
 function outcomeFromReply(reply: Reply | undefined): LessonRequest["outcome"] {
-  if (reply?.kind === "placed") return { kind: "placed", order: reply.order.number };
-  if (reply?.kind === "replayed") return { kind: "repeated" };
+  if (reply?.kind === "placed")
+    return { kind: "placed", order: reply.order.number, position: reply.position };
+  if (reply?.kind === "replayed") return { kind: "repeated", position: reply.answer.position };
   const isSoldOut = reply?.kind === "refused" && reply.refusal.reason === "insufficient-stock";
   return { kind: isSoldOut ? "sold-out" : "refused" };
 }
 
 function toLessonRequest(
-  at: number,
-  { id, lines: [line], reference }: CommandOf<"place">,
+  entry: Pick<LessonRequest, "at" | "term">,
+  { lines: [line], reference }: CommandOf<"place">,
   reply: Reply | undefined,
 ): LessonRequest {
   const item = line === undefined ? "nothing" : referenceText(line.item);
   const quantity = line?.quantity ?? 0;
-  return { at, reference, id: JSON.stringify(id), item, quantity, outcome: outcomeFromReply(reply) };
+  return { ...entry, reference, item, quantity, outcome: outcomeFromReply(reply) };
 }
 
 /**
@@ -43,11 +48,11 @@ async function readLessonRequests(
 ): Promise<readonly LessonRequest[] | undefined> {
   const requests: LessonRequest[] = [];
   let first: number | undefined;
-  await replayLog(files, through, ({ index, committed, batch, replies }) => {
+  await replayLog(files, through, ({ index, term, committed, batch, replies }) => {
     first ??= index;
     for (const [i, command] of batch?.commands.entries() ?? []) {
       if (command.kind !== "place" || !references.has(command.reference)) continue;
-      if (committed) requests.push(toLessonRequest(batch?.at ?? 0, command, replies?.[i]));
+      if (committed) requests.push(toLessonRequest({ at: batch?.at ?? 0, term }, command, replies?.[i]));
     }
     return first === 1 && committed;
   });
@@ -60,6 +65,10 @@ async function readLessonRequests(
  */
 export async function gatherEvidence(data: string, references: readonly string[]): Promise<LessonEvidence> {
   const cluster = await askStatus(data);
+  if (!usesEmbeddedLog(cluster))
+    throw new CommandFailure(exitCodes.failure, "The lessons need a market whose replicas keep the log.", [
+      newMarketAdvice(),
+    ]);
   const events = new EventHistory(readLoggedEvents(join(resolve(data), "logs")));
   const replicas = cluster.processes.flatMap(({ role, name, commitIndex }) => {
     return role === "order" && commitIndex !== undefined ? [{ name, commitIndex }] : [];
@@ -75,8 +84,6 @@ export async function gatherEvidence(data: string, references: readonly string[]
     : new CommandFailure(
         exitCodes.failure,
         "This market has already dropped the beginning of its log, which the lessons need.",
-        [
-          `Start a new market for the lessons: ${quoteCommand("up", "--data lessons")}, and add \`--data lessons\` to every subcommand.`,
-        ],
+        [newMarketAdvice()],
       );
 }

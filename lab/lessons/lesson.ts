@@ -2,24 +2,23 @@
  * Defines the lessons of docs/course, and how to detect that a reader has completed one. The reader begins a lesson by
  * placing an order whose `reference` names the lesson. The other steps are looked up in the market's events and log,
  * relative to that order. So steps of one lesson never count for another, and the reader's pace and other activity do
- * not matter. This module does no I/O; evidence.ts collects the data.
+ * not matter. A step's sentence states only what the log or an event records. This module does no I/O; evidence.ts collects the data.
  */
-import type { ClusterStatus } from "../../src/protocol/process.ts";
+import type { ClusterStatus, ProcessRow } from "../../src/protocol/process.ts";
 import type { EventHistory } from "./event-history.ts";
 
 /** An order request from the replicated log whose `reference` names a lesson. */
 export interface LessonRequest {
   /** When the leader logged the request, in Unix milliseconds by its clock. */
   readonly at: number;
+  readonly term: number;
   readonly reference: string | undefined;
-  /** The request's id, which is equal for requests with the same idempotency key. */
-  readonly id: string;
   readonly item: string;
   readonly quantity: number;
   readonly outcome:
-    | { readonly kind: "placed"; readonly order: number }
-    /** The request had been answered before and got the same answer again. */
-    | { readonly kind: "repeated" }
+    | { readonly kind: "placed"; readonly order: number; readonly position: number }
+    /** The request had been answered before, at `position`, and got the same answer again. */
+    | { readonly kind: "repeated"; readonly position: number }
     | { readonly kind: "sold-out" }
     | { readonly kind: "refused" };
 }
@@ -48,6 +47,8 @@ export interface Lesson {
   readonly title: string;
   /** The lesson's page in docs/course. */
   readonly page: string;
+  /** Says why a market with these processes cannot show the lesson, if it cannot. */
+  obstacle?(cluster: ClusterStatus): string | undefined;
   /**
    * Returns the steps that complete the lesson, each marked as seen or missing. `order` is the order with which the
    * reader began the lesson.
@@ -78,6 +79,10 @@ export function requestsAfter(
   return happened === undefined ? [] : requests.filter(({ at }) => at > happened.at);
 }
 
-/** Names of the order replicas. */
-export const replicaNames = ({ processes }: ClusterStatus): readonly string[] =>
-  processes.filter(({ role }) => role === "order").map(({ name }) => name);
+export const repeatsOf = (order: PlacedOrder, requests: readonly LessonRequest[]): readonly LessonRequest[] =>
+  requests.filter(
+    ({ outcome }) => outcome.kind === "repeated" && outcome.position === order.outcome.position,
+  );
+
+export const processNames = ({ processes }: ClusterStatus, role: ProcessRow["role"]): readonly string[] =>
+  processes.filter((row) => row.role === role).map(({ name }) => name);

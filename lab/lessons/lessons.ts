@@ -5,8 +5,9 @@
 
 import { commandToType } from "../../src/lib/command-to-type.ts";
 import { compareStates, replicaHashesOf } from "../../src/processes/replica/state-comparison.ts";
-import { formatEntryRange } from "../../src/protocol/process-events.ts";
-import { type Lesson, marketStep, readerStep, replicaNames, requestsAfter } from "./lesson.ts";
+import type { ClusterStatus } from "../../src/protocol/process.ts";
+import { countWithNoun, formatEntryRange } from "../../src/protocol/process-events.ts";
+import { type Lesson, marketStep, processNames, readerStep, repeatsOf, requestsAfter } from "./lesson.ts";
 
 /**
  * Kills count as simultaneous if they are at most this far apart. `kill all` is fast enough. Separate kill commands are
@@ -14,11 +15,10 @@ import { type Lesson, marketStep, readerStep, replicaNames, requestsAfter } from
  */
 const simultaneousKillMs = 1_000;
 
-/**
- * In one lesson, the reader's order gets a 504 and is retried. This is how far before the order's log entry to look for
- * that 504. The 504 comes first if only the retry reached the log.
- */
-const retryLookBackMs = 10 * 60_000;
+const needsThreeReplicas = (cluster: ClusterStatus): string | undefined =>
+  processNames(cluster, "order").length < 3
+    ? `This lesson needs three order replicas. Add one: ${commandToType("member")} add`
+    : undefined;
 
 const leaderKillStep = (killed: { readonly process: string } | undefined) =>
   readerStep(
@@ -35,22 +35,25 @@ export const lessons: readonly Lesson[] = [
     title: "Everything dies",
     page: "1-everything-dies.md",
     steps: ({ at, outcome }, { events, cluster }) => {
-      const replicas = replicaNames(cluster);
+      const replicas = processNames(cluster, "order");
       const kills = events.allAfter(at, "process-killed");
       const killed = kills.find((first) => {
         const atOnce = kills.filter((each) => each.at >= first.at && each.at < first.at + simultaneousKillMs);
-        return replicas.every((name) => atOnce.some(({ process }) => process === name));
+        return (
+          replicas.includes(first.process) &&
+          replicas.every((name) => atOnce.some(({ process }) => process === name))
+        );
       });
       return [
         readerStep(
           killed,
-          () => `After it ${replicas.join(", ")} were killed at once: nobody was left who remembered it.`,
+          () => `After it, ${replicas.join(", ")} were killed at once.`,
           `Kill everything at once: ${commandToType("kill")} all`,
         ),
         marketStep(
           events.nextElection(killed?.at),
           ({ process, event }) =>
-            `${process} leads in term ${event.term}, and order ${outcome.order} is in its log.`,
+            `${process} was elected in term ${event.term}, and the log still has order ${outcome.order}.`,
           "Nobody leads yet.",
         ),
       ];
@@ -59,14 +62,15 @@ export const lessons: readonly Lesson[] = [
   {
     title: "The same order, 21 times",
     page: "2-same-order.md",
-    steps: ({ at, id }, { events, requests }) => {
-      const killed = events.nextLeaderKill(at);
-      const again = requestsAfter(killed, requests).filter((each) => each.id === id);
+    steps: (order, { events, requests }) => {
+      const killed = events.nextLeaderKill(order.at);
+      const repeats = repeatsOf(order, requestsAfter(killed, requests));
       return [
         leaderKillStep(killed),
         readerStep(
-          again.length > 0 ? again.length : undefined,
-          (times) => `It was sent ${times} more times under its key, and each time got the first answer.`,
+          repeats[0],
+          () =>
+            `After that, the log has the same request ${countWithNoun(repeats.length, "more time")}, always with the first answer.`,
           "Send the same order again, with the same Idempotency-Key.",
         ),
       ];
@@ -77,22 +81,16 @@ export const lessons: readonly Lesson[] = [
     page: "3-ten-seats.md",
     steps: ({ at, item }, { events, requests }) => {
       const killed = events.nextLeaderKill(at);
-      const requested = requests.filter((each) => each.item === item && each.outcome.kind !== "refused");
-      const sold = requested.flatMap(({ outcome, quantity }) =>
-        outcome.kind === "placed" ? [quantity] : [],
-      );
-      const units = sold.reduce((sum, quantity) => sum + quantity, 0);
-      const tooLate = requestsAfter(killed, requested).find(({ outcome }) => outcome.kind === "sold-out");
+      const ofItem = requests.filter((each) => each.item === item);
+      const sold = ofItem.filter(({ outcome }) => outcome.kind === "placed");
+      const tooLate = ofItem.filter(({ outcome }) => outcome.kind === "sold-out");
+      const units = sold.reduce((sum, { quantity }) => sum + quantity, 0);
       return [
+        leaderKillStep(killed),
         readerStep(
-          killed,
-          ({ process }) => `${process}, which led, was killed while ${item} was on sale.`,
-          `Kill the leader during the sale: ${commandToType("kill")} leader`,
-        ),
-        readerStep(
-          tooLate,
+          requestsAfter(killed, tooLate)[0],
           () =>
-            `${requested.length} orders came: ${sold.length} took ${units} ${item}, and the others were refused.`,
+            `In this lesson, ${countWithNoun(sold.length, "order")} took ${units} ${item}, and ${tooLate.length} found too few left.`,
           `Order more ${item} than there is.`,
         ),
       ];
@@ -101,26 +99,24 @@ export const lessons: readonly Lesson[] = [
   {
     title: "A front-end oversleeps",
     page: "4-front-end-oversleeps.md",
+    obstacle: (cluster) =>
+      processNames(cluster, "frontend").length < 2
+        ? `This lesson needs two front-ends. Stop the market with Ctrl-C, and start it again: ${commandToType("up")} --frontends 2`
+        : undefined,
     steps: ({ at }, { events, cluster }) => {
-      const frontends = cluster.processes.filter(({ role }) => role === "frontend");
-      const paused = events.lastBefore(at, "process-paused", ({ process }) =>
-        process.startsWith("frontend-"),
-      );
-      const name = paused?.process;
-      const resumed = events.firstAfter(paused?.at, "process-resumed", ({ process }) => process === name);
-      const slept = paused !== undefined && (resumed === undefined || resumed.at > at) ? paused : undefined;
+      const { rows } = events.stateBefore(at);
+      const name = processNames(cluster, "frontend").find((each) => rows[each]?.life === "paused");
+      const resumed = events.firstAfter(at, "process-resumed", ({ process }) => process === name);
       return [
         readerStep(
-          slept,
-          () => `${name} stood still meanwhile, with the old stock in its cache.`,
-          frontends.length === 1
-            ? `It takes two front-ends: stop the market with Ctrl-C, and ${commandToType("up")} --frontends 2`
-            : `Pause a front-end, then order: ${commandToType("pause")} frontend-1`,
+          name,
+          () => `${name} was paused at that time.`,
+          `Pause a front-end, then order: ${commandToType("pause")} frontend-1`,
         ),
-        readerStep(resumed, () => `${name} went on.`, `Let it go on: ${commandToType("resume")} ${name}`),
+        readerStep(resumed, () => `${name} was resumed.`, `Let it go on: ${commandToType("resume")} ${name}`),
         marketStep(
           events.firstAfter(resumed?.at, "lease-granted", ({ event }) => event.holder === name),
-          () => `${name} dropped its cache, and has a new lease: it shows nothing older than this order.`,
+          ({ process }) => `${process} granted ${name} a new lease for its cache.`,
           `${name} has no new lease yet.`,
         ),
       ];
@@ -134,19 +130,23 @@ export const lessons: readonly Lesson[] = [
       const election = events.nextElection(killed?.at);
       const voters = events
         .allAfter(killed?.at, "vote-granted")
-        .filter(({ event }) => event.term === election?.event.term)
+        .filter(({ event }) => event.term === election?.event.term && event.to === election.event.leader)
         .map(({ process }) => process);
+      const [later] = requests.flatMap(({ outcome, term }) => {
+        const leader = election && term >= election.event.term && events.electionOf(term)?.process;
+        return leader && outcome.kind === "placed" ? [{ leader, term, order: outcome.order }] : [];
+      });
       return [
         leaderKillStep(killed),
         marketStep(
           election,
           ({ at: won, process, event }) =>
-            `${process} leads in term ${event.term}, ${Math.round(won - (killed?.at ?? won))} ms later, by the votes of ${[process, ...voters].join(", ")}.`,
+            `${process} was elected in term ${event.term}, ${Math.round(won - (killed?.at ?? won))} ms later, with the votes of ${[...new Set([process, ...voters])].join(", ")}.`,
           "Nobody was elected yet.",
         ),
         readerStep(
-          requestsAfter(election, requests).find(({ outcome }) => outcome.kind === "placed"),
-          () => "The new leader carried out another order of yours.",
+          later,
+          ({ leader, term, order }) => `${leader}, the leader of term ${term}, took order ${order}.`,
           "Order once more, with the same command.",
         ),
       ];
@@ -155,38 +155,39 @@ export const lessons: readonly Lesson[] = [
   {
     title: "A leader whom nobody hears",
     page: "6-leader-whom-nobody-hears.md",
-    steps: ({ at }, { events }) => {
-      const election = events.electionBefore(at);
+    obstacle: needsThreeReplicas,
+    steps: ({ at, term }, { events }) => {
+      const leader = events.electionOf(term)?.process;
+      const cutOff = events
+        .stateBefore(at)
+        .links.cuts.flatMap(({ from, to }) => (from === leader ? [to] : to === leader ? [from] : []));
       const cut = events.lastBefore(at, "link-cut", ({ at: cutAt, process, event: { peer } }) => {
-        const led = events.electionBefore(cutAt)?.process;
-        return (led === process || led === peer) && peer.startsWith("order-") && led !== election?.process;
+        const ends = [process, peer];
+        return ends.includes(leader ?? "") && ends.includes(events.leaderBefore(cutAt) ?? "");
       });
-      const old = cut && events.electionBefore(cut.at);
-      const healed = events.firstAfter(cut?.at, "links-healed", ({ process }) => process === old?.process);
-      const alone = healed !== undefined && healed.at < at ? undefined : old;
-      const follows = events.firstAfter(healed?.at, "state-changed", ({ process, event }) => {
-        return process === old?.process && event.state === "follower" && event.leader !== null;
-      });
+      const old = cut && cutOff.find((name) => name === events.leaderBefore(cut.at));
+      const isOld = ({ process }: { readonly process: string }): boolean => process === old;
+      const healed = events.firstAfter(at, "links-healed", isOld);
+      const changes = events.allAfter(healed?.at, "state-changed").filter(isOld);
+      const index = changes.findIndex(({ event }) => event.state === "follower" && event.leader !== null);
+      const untilMs = changes[index + 1]?.at ?? Number.POSITIVE_INFINITY;
       const dropped = events.firstAfter(
         healed?.at,
         "suffix-truncated",
-        ({ process }) => process === old?.process,
+        (each) => isOld(each) && each.at < untilMs,
       );
       return [
         readerStep(
-          alone,
-          ({ process, event }) =>
-            `${election?.process} carried it out, elected in term ${election?.event.term}, while ${process}, the leader of term ${event.term}, was cut off.`,
+          old,
+          () => `${leader}, the leader of term ${term}, took it while the former leader ${old} was cut off.`,
           `Cut the leader off from the others, then order: ${commandToType("cut")} leader followers`,
         ),
         readerStep(healed, () => "The network was healed.", `Heal the network: ${commandToType("heal")}`),
         marketStep(
-          follows,
-          ({ process, event }) => {
-            const what = dropped ? `${formatEntryRange(dropped.event)}, which it alone had` : "nothing";
-            return `${process} follows order-${event.leader} now, and dropped ${what}.`;
-          },
-          `${old?.process} does not follow the new leader yet.`,
+          changes[index],
+          ({ event }) =>
+            `${old} followed order-${event.leader} in term ${event.term}${dropped ? `, and discarded its ${formatEntryRange(dropped.event)}` : ""}.`,
+          `${old} does not follow the new leader yet.`,
         ),
       ];
     },
@@ -194,28 +195,24 @@ export const lessons: readonly Lesson[] = [
   {
     title: "No, and I do not know",
     page: "7-i-do-not-know.md",
-    steps: ({ at, id }, { events, requests }) => {
-      const unknown = events.firstAfter(
-        at - retryLookBackMs,
-        "orders-failed",
-        ({ event }) => event.unknown > 0,
-      );
-      const again = requestsAfter(unknown, requests).find((each) => each.id === id);
+    obstacle: needsThreeReplicas,
+    steps: (order, { events, requests }) => {
+      const unknown = events.firstAfter(order.at, "orders-failed", ({ event }) => event.unknown > 0);
+      const [repeat] = repeatsOf(order, requestsAfter(unknown, requests));
       return [
         readerStep(
           unknown,
-          ({ process }) => `Its client got a 504 from ${process}: the outcome is unknown.`,
+          ({ process }) => `After that, ${process} answered an order with 504: its outcome is unknown.`,
           `Let the answer be lost: ${commandToType("cut")} all frontends --one-way, then order, and wait ten seconds`,
         ),
         readerStep(
-          again,
-          ({ outcome }) =>
-            `Sent again under its key, it was answered: it had${outcome.kind === "repeated" ? "" : " not"} been carried out.`,
+          repeat,
+          () => `Then the request of order ${order.outcome.order} came again, and was not carried out twice.`,
           "Heal the network, and send the order again with the same Idempotency-Key.",
         ),
         readerStep(
-          events.firstAfter(unknown?.at, "orders-failed", ({ event }) => event.unavailable > 0),
-          () => "Another order got a 503: certainly not carried out.",
+          events.firstAfter(repeat?.at, "orders-failed", ({ event }) => event.unavailable > 0),
+          ({ process }) => `Later, ${process} answered an order with 503: certainly not carried out.`,
           `Leave the leader without a majority, then order: ${commandToType("kill")} followers --stay-down`,
         ),
       ];
@@ -224,23 +221,28 @@ export const lessons: readonly Lesson[] = [
   {
     title: "A disk is gone",
     page: "8-disk-is-gone.md",
+    obstacle: needsThreeReplicas,
     steps: ({ at }, { events, cluster }) => {
       const lost = events.firstAfter(at, "recovery-started", ({ event }) => event.what === "log");
       const name = lost?.process;
       const recovered = events.firstAfter(lost?.at, "recovery-finished", ({ process, event }) => {
         return process === name && event.what === "log";
       });
-      const compared = compareStates(replicaNames(cluster), cluster.processes.flatMap(replicaHashesOf));
+      const vote = events.firstAfter(lost?.at, "vote-granted", ({ process }) => process === name);
+      const compared = compareStates(
+        processNames(cluster, "order"),
+        cluster.processes.flatMap(replicaHashesOf),
+      );
       return [
         readerStep(
           lost,
-          () => `After it ${name} began with an empty disk.`,
+          () => `After it, ${name} started without its log.`,
           `Take a replica's disk away: ${commandToType("kill")} order-1 --stay-down, delete data/order-1, then start it`,
         ),
         marketStep(
-          recovered,
+          vote && recovered && vote.at < recovered.at ? undefined : recovered,
           ({ at: whole }) =>
-            `${name} had its log again ${Math.round(whole - (lost?.at ?? whole))} ms later, and counts in majorities.`,
+            `${name} had its log again ${Math.round(whole - (lost?.at ?? whole))} ms later, and cast no vote meanwhile.`,
           `${name} is still recovering; \`status\` says what it waits for.`,
         ),
         marketStep(

@@ -20,8 +20,11 @@ const electedEvent = (process: string, term: number): ScenarioEvent => [
   { kind: "state-changed", state: "leader", term, leader: Number(process.at(-1)) },
 ];
 const killedEvent = (process: string): ScenarioEvent => [process, { kind: "process-killed" }];
-const placedRequest = (order: number): ScenarioRequest => ({ outcome: { kind: "placed", order } });
-const repeatedRequest: ScenarioRequest = { outcome: { kind: "repeated" } };
+const placedRequest = (order: number, term = 1): ScenarioRequest => ({
+  term,
+  outcome: { kind: "placed", order, position: order },
+});
+const repeatedRequest: ScenarioRequest = { outcome: { kind: "repeated", position: 0 } };
 const ordersFailedEvent = (unavailable: number, unknown: number): ScenarioEvent => [
   "frontend-1",
   { kind: "orders-failed", unavailable, unknown },
@@ -30,7 +33,10 @@ const ordersFailedEvent = (unavailable: number, unknown: number): ScenarioEvent 
 const replicas = ["order-1", "order-2", "order-3"];
 const cluster = {
   leader: "order-1",
-  processes: replicas.map((name) => ({ name, role: "order", life: "ready", position: 9, stateHash: "ab" })),
+  processes: [
+    ...replicas.map((name) => ({ name, role: "order", life: "ready", position: 9, stateHash: "ab" })),
+    ...["frontend-1", "frontend-2"].map((name) => ({ name, role: "frontend", life: "ready" })),
+  ],
 } as unknown as ClusterStatus;
 
 /** For each lesson, the minimal sequence that completes it. Each sequence begins after order-3 was elected in term 1. */
@@ -48,12 +54,12 @@ const completingScenarios: Readonly<Record<string, Scenario>> = {
     placedRequest(0),
     killedEvent("order-3"),
     electedEvent("order-2", 2),
-    placedRequest(1),
+    placedRequest(1, 2),
   ],
   "6-leader-whom-nobody-hears.md": [
-    ["order-3", { kind: "link-cut", peer: "order-1", oneWay: false }],
+    ["order-3", { kind: "link-cut", peer: "order-2", oneWay: false }],
     electedEvent("order-2", 2),
-    placedRequest(0),
+    placedRequest(0, 2),
     ["order-3", { kind: "links-healed" }],
     ["order-3", { kind: "state-changed", state: "follower", term: 2, leader: 2 }],
   ],
@@ -67,9 +73,15 @@ const completingScenarios: Readonly<Record<string, Scenario>> = {
 
 const scenarioStartMs = 1_000_000;
 
-/** Whether the lesson counts as complete after the scenario `story`, with its parts `everyMs` apart. */
-function isLessonDone(lesson: Lesson, story: Scenario, everyMs = 100): boolean {
-  const parts = [electedEvent("order-3", 1), ...story].map((part, i) => ({
+const startOf = (process: string): readonly ScenarioEvent[] => [
+  [process, { kind: "process-started", pid: 1 }],
+  [process, { kind: "process-ready", tookMs: 1 }],
+];
+const startEvents = [...replicas.flatMap(startOf), electedEvent("order-3", 1)];
+
+/** The lesson's steps after the scenario `story`, with its parts `everyMs` apart. */
+function stepsAfter(lesson: Lesson, story: Scenario, everyMs = 100) {
+  const parts = [...startEvents, ...story].map((part, i) => ({
     part,
     at: scenarioStartMs + i * everyMs,
   }));
@@ -79,11 +91,19 @@ function isLessonDone(lesson: Lesson, story: Scenario, everyMs = 100): boolean {
     ),
   );
   const requests = parts.flatMap(({ part, at }): LessonRequest[] => {
-    const asked = { at, reference: "lesson", id: "a key", item: "FishCo", quantity: 1 };
+    const asked = { at, term: 1, reference: "lesson", item: "FishCo", quantity: 1 };
     return isScenarioEvent(part) ? [] : [{ ...asked, outcome: { kind: "refused" }, ...part }];
   });
-  return !evaluateLessonSteps(lesson, "lesson", { cluster, events, requests }).some(isStepMissing);
+  return evaluateLessonSteps(lesson, "lesson", { cluster, events, requests });
 }
+
+const isLessonDone = (...given: Parameters<typeof stepsAfter>): boolean =>
+  !stepsAfter(...given).some(isStepMissing);
+
+const sentencesAfter = (number: number, story: Scenario): string =>
+  stepsAfter(lessons[number - 1] as Lesson, story)
+    .flatMap(({ seen }) => seen ?? [])
+    .join(" ");
 
 for (const lesson of lessons) {
   const story = completingScenarios[lesson.page] ?? [];
@@ -97,7 +117,9 @@ for (const lesson of lessons) {
 
     test("a lesson counts as complete even if unfinished attempts precede and follow the successful one", () => {
       for (const i of story.keys())
-        assert.ok(isLessonDone(lesson, [...story.slice(0, i), ...story, ...story.slice(0, i)]));
+        assert.ok(
+          isLessonDone(lesson, [...story.slice(0, i), ...startEvents, ...story, ...story.slice(0, i)]),
+        );
     });
   });
 }
@@ -108,7 +130,7 @@ test("`bazaar lesson` tells the student if the order that the lesson requires wa
   const refused: LessonRequest = {
     at: 1,
     reference: "x",
-    id: "",
+    term: 1,
     item: "FishCo",
     quantity: 1,
     outcome: { kind: "refused" },
@@ -117,6 +139,47 @@ test("`bazaar lesson` tells the student if the order that the lesson requires wa
     evaluateLessonSteps(lesson, "x", { cluster, events: new EventHistory([]), requests })[0]?.missing;
   assert.match(missing([]) ?? "", /"reference": "x"/);
   assert.match(missing([refused]) ?? "", /was refused/);
+});
+
+test("lesson 7 is about the order that was repeated, and not about a later one that also got a 504", () => {
+  const story = [placedRequest(0), ordersFailedEvent(0, 1), repeatedRequest];
+  const probe = [placedRequest(1), ordersFailedEvent(0, 1), ordersFailedEvent(1, 0)];
+  assert.match(sentencesAfter(7, [...story, ...probe]), /^Order 0,.* order 0 came again.* 503/);
+  assert.doesNotMatch(sentencesAfter(7, [ordersFailedEvent(0, 1), ...probe]), /again/);
+});
+
+test("a verdict counts no rival's vote, no resent order as refused, and no former leader as the leader", () => {
+  const vote = (process: string, to: number): ScenarioEvent => [
+    process,
+    { kind: "vote-granted", term: 2, to },
+  ];
+  const begin = [placedRequest(0), killedEvent("order-3")];
+  assert.match(
+    sentencesAfter(5, [...begin, vote("order-4", 1), vote("order-5", 2), electedEvent("order-2", 2)]),
+    /votes of order-2, order-5\.$/,
+  );
+  assert.match(
+    sentencesAfter(3, [...begin, repeatedRequest, { outcome: { kind: "sold-out" } }]),
+    /1 order took 1 FishCo, and 1 found too few left/,
+  );
+  const steppedDown: ScenarioEvent = [
+    "order-3",
+    { kind: "state-changed", state: "follower", term: 1, leader: null },
+  ];
+  assert.doesNotMatch(sentencesAfter(2, [steppedDown, ...begin]), /which led/);
+});
+
+test("a lesson that the market cannot show says so before its first step", () => {
+  const firstHint = (number: number, changed: object): string =>
+    evaluateLessonSteps(lessons[number - 1] as Lesson, "x", {
+      cluster: { ...cluster, ...changed },
+      events: new EventHistory([]),
+      requests: [],
+    })[0]?.missing ?? "";
+  const processes = cluster.processes.slice(2, 4);
+  assert.match(firstHint(4, { processes }), /two front-ends/);
+  for (const number of [6, 7, 8]) assert.match(firstHint(number, { processes }), /three order replicas/);
+  assert.match(firstHint(1, { standalone: true }), /standalone/);
 });
 
 test("after a lesson, each remaining fault produces a hint that names the subcommand to repair it", () => {

@@ -26,6 +26,7 @@ import {
 import { readLoggedEvents } from "../supervisor/children/logged-events.ts";
 import { askStatus, watchSupervisor } from "../supervisor/control/control-client.ts";
 import { readClusterFile } from "../supervisor/data-directory/data-directory.ts";
+import { readSupervisorFile } from "../supervisor/data-directory/supervisor-file.ts";
 import { CommitTimes } from "./commit-times.ts";
 import { OrderLatencyMeter, OrderRateMeter, publishedOrderRate } from "./samples.ts";
 
@@ -113,8 +114,10 @@ export class LiveMarket {
   subscribe(listener: Listener): () => void {
     const { first, directory } = this.#options;
     const isPublished = readSystem(directory).engine === "course";
+    const url = readSupervisorFile(directory)?.url;
     listener({
       ...first,
+      ...(url && { manualUrl: `${url}/docs` }),
       ...(isPublished && { isPublished }),
       at: Date.now(),
       rights: this.#options.rights(),

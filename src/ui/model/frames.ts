@@ -100,6 +100,8 @@ export interface StaticMarketInfo {
   /** Set if the market runs a published system. */
   readonly isPublished?: true;
   readonly rights: ConsolePermissions;
+  /** Where the running market serves the manual. */
+  readonly manualUrl?: string;
   /** All topics by which the timeline's events can be filtered. */
   readonly topics: readonly string[];
   /** A template for Bazaar's command line, in which `SUBCOMMAND` stands for the subcommand and its arguments. */

@@ -1,26 +1,33 @@
-/** Runs one of the console's lessons several times in a row, in a page that accepts the console's warning. */
+/** Runs one of the console's lessons, in a page that accepts the console's warning. */
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
+import type { Verdict } from "../lesson-witness.test-support.ts";
 
-const lessonTimeoutMs = 90_000;
+const lessonTimeoutMs = 120_000;
 
-/** `predictions` has the index of a choice for each run. Each verdict must be complete, and about its own run's order. */
-export async function runLesson(page: Page, number: number, predictions: readonly number[]): Promise<void> {
+/** `prediction` is the index of a choice. `meanwhile` runs after the button was pressed, and must end on the lessons' screen. */
+export async function runLesson(
+  page: Page,
+  number: number,
+  prediction: number,
+  meanwhile?: () => Promise<void>,
+): Promise<Verdict> {
   const lesson = page.getByRole("region", { name: new RegExp(`^${number}\\. `) });
-  let lastOrder = -1;
-  for (const prediction of predictions) {
-    await lesson.getByRole("radio").nth(prediction).check();
-    await lesson.getByRole("button", { name: "Do it" }).click();
-    const result = lesson.getByRole("status").or(lesson.getByRole("alert"));
-    const text = (await result.textContent({ timeout: lessonTimeoutMs })) ?? "";
-    const isRight = await lesson
-      .locator(".right input")
-      .isChecked({ timeout: 1_000 })
-      .catch(() => assert.fail(text));
-    assert.ok(text.startsWith(isRight ? "You were right." : "It turned out differently."), text);
-    const order = Number(/Order (\d+), for/.exec(text)?.[1]);
-    assert.ok(order > lastOrder, `after order ${lastOrder}: ${text}`);
-    lastOrder = order;
-    await lesson.getByRole("button", { name: "Once more" }).click();
-  }
+  const choice = lesson.getByRole("radio").nth(prediction);
+  await choice.check();
+  const from = Date.now();
+  await lesson.getByRole("button", { name: "Do it" }).click();
+  await meanwhile?.();
+  const result = lesson.getByRole("status").or(lesson.getByRole("alert"));
+  const text = (await result.textContent({ timeout: lessonTimeoutMs })) ?? "";
+  const to = Date.now();
+  assert.ok(await choice.isChecked(), "the prediction is kept");
+  const isRight = (await lesson.locator(".right input:checked").count()) === 1;
+  assert.ok(
+    text.startsWith(isRight ? "You were right." : "It turned out differently."),
+    `${number}: ${text}`,
+  );
+  const sentences = await result.getByRole("listitem").allTextContents();
+  await lesson.getByRole("button", { name: "Once more" }).click();
+  return { lesson: number, sentences, from, to };
 }

@@ -13,6 +13,7 @@ import {
   launchChromium,
   skipWithoutChromium as skip,
 } from "../browser.test-support.ts";
+import { assertVerdictsAreTrue, printedSentences, type Verdict } from "../lesson-witness.test-support.ts";
 import {
   isFullDepth,
   leaseTimeoutMs,
@@ -194,11 +195,83 @@ test("a newcomer looks up, buys, kills the leader and finds the order, by keyboa
     await page.getByRole("row", { name: /^catalog-2 ready/ }).waitFor();
   });
 
-  await t.test("lesson 1 runs three times in a row, and judges each run by its own order", async () => {
-    await open("Lessons");
-    await runLesson(page, 1, [2, 2, 2]);
-    await open("Items");
+  await t.test("a trace does not blame a slowed follower that the order did not need", async () => {
+    const [follower = ""] = await market.followers();
+    await market.ask({ verb: "slow", name: follower, delayMs: 1_000, loss: 0 });
+    await market.ask({ verb: "slow", name: "frontend-1", delayMs: 60, loss: 0 });
+    await open("Try to lose an order");
+    await click("Buy one");
+    await see("Order #7");
+    await click("Trace your order");
+    const reason = page.locator(".reason", { hasText: `the links of ${follower} were delayed by 1000 ms` });
+    assert.match(
+      (await reason.textContent()) ?? "",
+      /^(It took \d{3,} ms, and what it waited for was not seen|It waited for an election: [^.]+)\. At that time, /,
+    );
+    await market.ask({ verb: "heal" });
   });
+
+  await t.test("Two buyers keeps its buttons over a change of screen and a reload", async () => {
+    const stock = async (): Promise<unknown> =>
+      await Promise.all(
+        ["FishCo", "BoarCo"].map(async (name) => dataOf(await call(`${market.url}/stocks/${name}`)).quantity),
+      );
+    const before = await stock();
+    await open("Two buyers");
+    for (const name of ["FishCo", "BoarCo"]) {
+      await page.getByLabel("Item").selectOption(name);
+      await click("Leave only one");
+      await page.getByRole("button", { name: `${name} back` }).waitFor();
+    }
+    await page.getByRole("button", { name: "Reserve one" }).first().click();
+    await see("reserved for 5 minutes");
+    await open("Processes");
+    await page.reload();
+    await open("Two buyers");
+    await see("reserved for 5 minutes");
+    for (const name of ["Give it back", "FishCo back", "BoarCo back"])
+      await page.getByRole("button", { name }).click();
+    await page
+      .getByRole("button", { name: / back$/ })
+      .first()
+      .waitFor({ state: "detached" });
+    assert.deepEqual(await stock(), before);
+  });
+
+  await t.test("lesson 4 asks nothing of a market with one front-end, and links to its page", async () => {
+    await open("Lessons");
+    const lesson = page.getByRole("region", { name: /^4\. / });
+    await lesson.getByText("This lesson needs two front-ends.").waitFor();
+    assert.equal(await lesson.locator("input, button").count(), 0);
+    const [manual] = await Promise.all([
+      page.context().waitForEvent("page"),
+      lesson.getByRole("link", { name: /^More/ }).click(),
+    ]);
+    await manual.getByRole("heading", { name: "4. A front-end oversleeps" }).waitFor();
+    await manual.close();
+  });
+
+  await t.test(
+    "each verdict is true of its own run, and waits for a student who looks elsewhere",
+    async () => {
+      const watchProcesses = (untilVerdict: boolean) => async (): Promise<void> => {
+        const verdict = untilVerdict && page.waitForResponse("**/api/lab/lesson", { timeout: 120_000 });
+        await open("Processes");
+        await page.getByRole("heading", { level: 1, name: "Processes" }).waitFor();
+        if (verdict) {
+          await verdict;
+          await page.waitForFunction("Object.values(sessionStorage).join().includes('verdict')");
+          await page.reload();
+        }
+        await open("Lessons");
+      };
+      const verdicts = [await runLesson(page, 7, 1, watchProcesses(true))];
+      verdicts.push(await runLesson(page, 1, 2, watchProcesses(false)));
+      for (const number of [6, 6, 2, 8, 3, 5]) verdicts.push(await runLesson(page, number, number % 3));
+      await assertVerdictsAreTrue(market, verdicts);
+      await open("Items");
+    },
+  );
 
   await t.test(
     "`access shop` takes the rights from an open page, and `access open` does not return them",
@@ -295,15 +368,23 @@ for (const [what, options] of Object.entries(noSamples)) {
 }
 
 if (isFullDepth)
-  test("every lesson runs three times in a row with each prediction", { skip }, async (t) => {
+  test("in ten rounds, each verdict of the console and of `bazaar lesson` is true", { skip }, async (t) => {
     const market = await startMarket(t, { words: ["--frontends", "2"] });
     const browser = await launchChromium();
     registerCleanup(t, () => browser.close());
     const page = await browser.newPage({ reducedMotion: "reduce" });
-    page.on("dialog", (dialog) => void dialog.accept());
     await page.goto((await printedAddress(market)).replace("#", "lessons#"));
-    for (let number = 1; number <= 8; number++)
-      await t.test(`lesson ${number}`, () => runLesson(page, number, [0, 0, 0, 1, 1, 1, 2, 2, 2]));
+    for (let round = 1; round <= 10; round++)
+      await t.test(`round ${round}`, async () => {
+        const verdicts: Verdict[] = [];
+        for (let number = 1; number <= 8; number++) {
+          const shown = await runLesson(page, number, round % 3);
+          const { code, stdout } = await market.run("lesson", `${number}`);
+          assert.equal(code, 0, stdout);
+          verdicts.push(shown, { ...shown, sentences: printedSentences(stdout), to: Date.now() });
+        }
+        await assertVerdictsAreTrue(market, verdicts);
+      });
   });
 
 if (isFullDepth)

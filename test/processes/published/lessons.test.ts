@@ -2,7 +2,7 @@
  * Runs the lessons in docs/course exactly as written, one after another on one market. Each command is taken from the
  * lesson's page, with only the port replaced. Each line of output on the page must really appear (from `watch` or from
  * a command) before the next command runs. The command that checks a lesson must fail before the lesson and succeed
- * after it.
+ * after it, and what it prints is compared with the log.
  */
 
 import assert from "node:assert/strict";
@@ -13,6 +13,7 @@ import { after, before, test } from "node:test";
 import { call, dataOf } from "../../../lab/harness/http.ts";
 import { eventually, poll } from "../../../lab/harness/wait.ts";
 import { present } from "../../../src/lib/assert.ts";
+import { assertVerdictsAreTrue, printedSentences, type Verdict } from "../lesson-witness.test-support.ts";
 import { isFullDepth } from "../market.test-support.ts";
 import { type RunningCommand, root, Terminal } from "../terminal.test-support.ts";
 
@@ -51,7 +52,9 @@ function normaliseOutputLine(line: string): string {
 
 const terminal = new Terminal();
 let marketAddress = "";
+let consoleAddress = "";
 let watchCommand: RunningCommand | undefined;
+const verdicts: Verdict[] = [];
 
 /** Stands in for the manual's alias. */
 const withCommand = (line: string): string => line.replace(/^bazaar /, "node bin/bazaar.mjs ");
@@ -59,8 +62,9 @@ const withRealAddress = (line: string): string => line.replaceAll(documentedAddr
 
 before(async () => {
   const [start, watch] = readLessonPage("lessons.md").blocks.flatMap(({ lines }) => lines);
-  const { url } = await terminal.startMarket(`${withCommand(present(start, "the start"))} --port 0`);
+  const { url, said } = await terminal.startMarket(`${withCommand(present(start, "the start"))} --port 0`);
   marketAddress = new URL(url).host;
+  consoleAddress = await eventually("the console", () => /^console +(\S+)$/m.exec(said.stdout)?.[1]);
   watchCommand = terminal.spawnCommand(withCommand(present(watch, "the watching")));
   await eventually("`watch`", () => watchCommand?.said.stderr.includes("waiting for events"));
 });
@@ -81,6 +85,7 @@ for (const page of lessonPages) {
     );
     const watch = present(watchCommand, "the watching").said;
     const from = watch.stdout.length;
+    const startedAt = Date.now();
     const all: RunningCommand[] = [];
     const heard = (): string =>
       watch.stdout.slice(from) + all.map(({ said }) => `\n${said.stdout}\n${said.stderr}`).join("");
@@ -88,7 +93,7 @@ for (const page of lessonPages) {
       const cutOff = /(order-\d+) and \S+ are cut off/.exec(heard())?.[1] ?? "";
       const run = terminal.spawnCommand(withCommand(withRealAddress(line)).replace(/\bNAME\b/, cutOff));
       all.push(run);
-      const [code] = (await once(run.child, "exit")) as [number | null];
+      const [code] = (await once(run.child, line === check ? "close" : "exit")) as [number | null];
       return code;
     };
 
@@ -111,8 +116,33 @@ for (const page of lessonPages) {
       }
     }
     assert.equal(await type(check), 0, heard());
+    const sentences = printedSentences(all.at(-1)?.said.stdout ?? "");
+    verdicts.push({ lesson: Number.parseInt(page, 10), sentences, from: startedAt, to: Date.now() });
   });
+
+  // This fills the wait for order-3 to lead again. first-minute.test.ts runs the console's other lessons, with one front-end.
+  if (page.startsWith("5-"))
+    test("the console runs lesson 4", async () => {
+      const [url, token] = consoleAddress.split("#");
+      const from = Date.now();
+      const request = { token, body: { number: 4 }, answerWithinMs: 180_000 };
+      const { body } = await call(`${url}api/lab/lesson`, request);
+      const { isDone, seen } = JSON.parse(body);
+      assert.ok(isDone, body);
+      verdicts.push({ lesson: 4, sentences: seen, from, to: Date.now() });
+    });
 }
+
+test("each sentence of these verdicts agrees with the log", async () => {
+  assert.equal(verdicts.length, lessonPages.length + 1);
+  const market = { url: `http://${marketAddress}`, data: terminal.data };
+  await assertVerdictsAreTrue(market, verdicts);
+  const miscounted = verdicts.map((verdict) => ({
+    ...verdict,
+    sentences: verdict.sentences.map((text) => text.replace(/\d+ more times/, "2 more times")),
+  }));
+  await assert.rejects(assertVerdictsAreTrue(market, miscounted), /lesson 2 says/);
+});
 
 test("after all lessons are done, the overview lists each one by its title with a check mark", async () => {
   const shown = await terminal.run(

@@ -4,92 +4,96 @@
  */
 
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
-import { standaloneObstacle } from "../../../health/majority.ts";
-import type { LessonProgress } from "../../model/lesson-progress.ts";
+import { useEffect } from "preact/hooks";
+import type { LessonProgress, LessonVerdict } from "../../model/lesson-progress.ts";
 import { useAsyncData } from "../../shared/market-data.ts";
 import { ActionButton, MissingPermission, type ScreenProps, Section } from "../../shared/parts.tsx";
 import { type LessonText, lessonTexts } from "./lesson-texts.ts";
+import { useTabState } from "./use-tab-state.ts";
 
 interface LessonProps extends ScreenProps {
   readonly lesson: LessonText;
   readonly number: number;
   readonly progress: LessonProgress | undefined;
+  readonly isLoading: boolean;
   readonly reload: () => void;
 }
 
-function PredictionQuestion(props: {
-  readonly lesson: LessonText;
-  readonly number: number;
-  readonly predicted: number | undefined;
-  readonly predict: (choice: number) => void;
-  readonly isOver: boolean;
-}): JSX.Element {
-  const { lesson, number, predicted, predict, isOver } = props;
-  return (
-    <fieldset disabled={isOver}>
+interface Attempt {
+  readonly predicted?: number | undefined;
+  readonly verdict?: LessonVerdict;
+  readonly failure?: string;
+}
+
+function Lesson({ state, actions, lesson, number, progress, isLoading, reload }: LessonProps): JSX.Element {
+  const [{ predicted, verdict, failure } = {}, setAttempt] = useTabState<Attempt>(`lesson ${number}`);
+  const [asked] = actions.unanswered<{ number: number }>("POST", "/api/lab/lesson");
+  const isAsked = asked?.number === number;
+  const run = async (): Promise<void> => {
+    actions.confirmSimulation();
+    setAttempt({ predicted });
+    await actions.ask("lab/lesson", { number }).then(
+      (reply) => setAttempt({ predicted, verdict: reply as LessonVerdict }),
+      (error: Error) => setAttempt({ predicted, failure: error.message }),
+    );
+  };
+  const again = (): void => {
+    setAttempt(undefined);
+    reload();
+  };
+  const question = (
+    <fieldset disabled={isLoading || (isAsked && predicted !== undefined) || verdict !== undefined}>
       <legend>{lesson.question}</legend>
       {lesson.choices.map((choice, i) => (
-        <label key={choice} class={isOver && i === lesson.right ? "right" : ""}>
+        <label key={choice} class={verdict?.isDone && i === lesson.right ? "right" : ""}>
           <input
             type="radio"
             name={`lesson-${number}`}
             checked={predicted === i}
-            onChange={() => predict(i)}
+            onChange={() => setAttempt({ predicted: i })}
           />
           {choice}
         </label>
       ))}
     </fieldset>
   );
-}
-
-function Lesson({ state, actions, lesson, number, progress, reload }: LessonProps): JSX.Element {
-  const [predicted, setPredicted] = useState<number>();
-  const [ran, setRan] = useState<LessonProgress>();
-  const run = async (): Promise<void> => {
-    actions.confirmSimulation();
-    setRan((await actions.ask("lab/lesson", { number })) as LessonProgress);
-    reload();
-  };
-  const again = (): void => {
-    setRan(undefined);
-    setPredicted(undefined);
-  };
-  const isRight = predicted === lesson.right;
+  const obstacle = verdict ? undefined : progress?.obstacle;
   return (
     <Section
       title={`${number}. ${lesson.title}`}
-      aside={(ran ?? progress)?.isDone && <span class="verdict good">seen</span>}
+      aside={(verdict?.isDone || progress?.isDone) && <span class="verdict good">seen</span>}
     >
       <p>{lesson.promise}</p>
       <p class="attack">{lesson.attack}</p>
-      <PredictionQuestion
-        lesson={lesson}
-        number={number}
-        predicted={predicted}
-        predict={setPredicted}
-        isOver={ran !== undefined}
-      />
-      {ran === undefined ? (
+      {obstacle === undefined ? question : <p class="hint">{obstacle}</p>}
+      {obstacle === undefined && verdict === undefined && (
         <div class="remedy">
           <ActionButton
-            label="Do it"
+            label={isAsked ? "Get the verdict" : "Do it"}
+            busyLabel="Running …"
             kind="danger"
-            disabled={!state.rights.lab || predicted === undefined || state.cluster?.standalone === true}
+            disabled={!state.rights.lab || predicted === undefined || (asked !== undefined && !isAsked)}
             run={run}
           />
         </div>
-      ) : (
+      )}
+      {failure !== undefined && (
+        <p class="failure" role="alert">
+          {failure}
+        </p>
+      )}
+      {verdict !== undefined && (
         <div role="status">
-          {ran.isDone && <p class="reason">{isRight ? "You were right." : "It turned out differently."}</p>}
-          <p>{lesson.reason}</p>
+          <p class="reason">
+            {!verdict.isDone
+              ? "Not all of it was seen. Try again."
+              : `${predicted === lesson.right ? "You were right." : "It turned out differently."} ${lesson.reason}`}
+          </p>
           <ul class="seen">
-            {ran.seen.map((step) => (
+            {verdict.seen.map((step) => (
               <li key={step}>{step}</li>
             ))}
           </ul>
-          {!ran.isDone && <p class="failure">Not all of it was seen. Try again.</p>}
           <button type="button" onClick={again}>
             Once more
           </button>
@@ -102,9 +106,13 @@ function Lesson({ state, actions, lesson, number, progress, reload }: LessonProp
           </a>
         </p>
       ))}
-      <p class="muted">
-        More: <code>docs/course/{lesson.page}</code>
-      </p>
+      {state.manualUrl !== undefined && (
+        <p>
+          <a href={`${state.manualUrl}/course/${lesson.page}`} target="_blank" rel="noopener">
+            More: lesson {number} in the manual
+          </a>
+        </p>
+      )}
     </Section>
   );
 }
@@ -114,10 +122,11 @@ export function LessonsScreen(props: ScreenProps): JSX.Element {
   const { data, failure, reload } = useAsyncData("lessons", async () => {
     return state.rights.lab ? ((await actions.ask("lab/lessons")) as readonly LessonProgress[]) : [];
   });
+  // The log cannot be read while a lesson has killed all replicas.
+  useEffect(() => void (failure !== "" && reload()), [state.cluster?.leader, failure]);
   return (
     <div class="stack">
       <MissingPermission state={state} right="lab" text="Open another one that may break things" />
-      {state.cluster?.standalone && <p class="muted">{standaloneObstacle}</p>}
       {failure !== "" && <p class="failure">{failure}</p>}
       <div class="columns lessons">
         {lessonTexts.map((lesson, i) => (
@@ -127,6 +136,7 @@ export function LessonsScreen(props: ScreenProps): JSX.Element {
             lesson={lesson}
             number={i + 1}
             progress={data?.[i]}
+            isLoading={data === undefined}
             reload={reload}
           />
         ))}
