@@ -10,7 +10,7 @@ import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { call, dataOf } from "../../../lab/harness/http.ts";
+import { call } from "../../../lab/harness/http.ts";
 import { eventually, poll } from "../../../lab/harness/wait.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { assertVerdictsAreTrue, printedSentences, type Verdict } from "../lesson-witness.test-support.ts";
@@ -77,12 +77,14 @@ for (const page of lessonPages) {
   const check = present(blocks.at(-1)?.lines[0], "the check");
 
   test(`the lesson ${page} (${title}) works as written`, async () => {
-    // Wait until leadership has returned to order-3 after the previous lesson, so that the transfer cannot disturb this
-    // one.
-    await poll(
-      async () => dataOf(await call(`http://${marketAddress}/cluster`)).leader === "order-3",
-      outputTimeoutMs,
-    );
+    // A return of the leadership to order-3 would add to the events that a page shows. Lessons 2 and 3 show none.
+    const isSettled = async (): Promise<boolean> => {
+      const { leader, processes } = await terminal.status();
+      return (
+        processes.every(({ up }) => up) && (/^[23]-/.test(page) ? leader !== null : leader === "order-3")
+      );
+    };
+    await poll(isSettled, outputTimeoutMs);
     const watch = present(watchCommand, "the watching").said;
     const from = watch.stdout.length;
     const startedAt = Date.now();
