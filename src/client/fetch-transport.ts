@@ -1,7 +1,4 @@
-/**
- * A transport that sends requests with `fetch`. It is used for all requests outside Node, and for streaming requests to
- * other machines. The runtime manages the connections.
- */
+/** A transport that sends requests with `fetch`, for all runtimes but Node. The runtime manages the connections. */
 import {
   type Attempt,
   type AttemptOutcome,

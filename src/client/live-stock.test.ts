@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
+import dns from "node:dns";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
+import { skipWithoutOpenssl } from "../lib/certificate.test-support.ts";
+import { startSilenceableServer } from "../lib/net/silenceable-server.test-support.ts";
 import { BazaarClient } from "./client.ts";
 import { eventDataReader } from "./event-data.ts";
 import { refusalAnswer, startScriptedClient } from "./scripted.test-support.ts";
@@ -106,4 +109,24 @@ test("a live stock stream throws if its first request is refused, or is not answ
   await assert.rejects(client.liveStock(rareItem).next(), { status: 404, message: /item-not-found/ });
   await assert.rejects(client.liveStock(rareItem).next(), { code: "not-authorised" });
   await assert.rejects(client.liveStock(rareItem).next(), { code: "unreachable" });
+});
+
+test("a stream from another machine does not return to a silent connection, although the server offers HTTP/2", {
+  skip: skipWithoutOpenssl,
+}, async (t) => {
+  const { lookup } = dns;
+  t.mock.method(dns, "lookup", (_: string, options: object, found: () => void) =>
+    lookup("127.0.0.1", options, found),
+  );
+  const server = await startSilenceableServer(t, "shop.localhost", (_, response) =>
+    response.write(stockEvent(1)),
+  );
+  const client = new BazaarClient({ url: server.url });
+  t.after(() => client.close());
+  for (let i = 0; i < 2; i++) {
+    const updates = client.liveStock(rareItem);
+    assert.deepEqual((await updates.next()).value, stockUpdate(1));
+    server.silenceOpenConnections();
+    await updates.return(undefined as never);
+  }
 });

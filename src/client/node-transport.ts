@@ -1,6 +1,6 @@
 /**
  * Sends requests over a pool of Node's keep-alive connections. Unlike `fetch`, this can tell whether a failed request
- * was sent, and it takes less processor time.
+ * was sent, leaves a connection that has fallen silent, and takes less processor time.
  */
 import type { Agent, ClientRequest } from "node:http";
 import type { Duplex } from "node:stream";

@@ -124,9 +124,7 @@ export class Sender {
     this.#options = options;
     this.#pathPrefix = url.pathname.replace(/\/$/, "");
     this.#transport = hasNodeModules ? new NodeTransport(url, connections, clock) : new FetchTransport(url);
-    // Node's `fetch` may use a proxy, which cannot reach loopback. A library must not change its program's `no_proxy`.
-    const isDirect = hasNodeModules && /^(localhost|127(\.\d+){3}|\[::1\])$/.test(url.hostname);
-    this.#streamTransport = isDirect ? new NodeTransport(url, Infinity, clock) : new FetchTransport(url);
+    this.#streamTransport = hasNodeModules ? new NodeTransport(url, Infinity, clock) : this.#transport;
     this.#tokens = tokens;
   }
 

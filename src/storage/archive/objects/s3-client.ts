@@ -43,6 +43,18 @@ const reportDelayAfterMs = 2_000;
  */
 const attemptTimeout = { ms: 10_000, bytesPerMs: 100 } as const;
 
+/**
+ * Makes `fetch` use HTTP/1.1, where a timeout closes the connection. With HTTP/2, it only cancels a stream, and the retry
+ * waits on the same silent connection. Node's own dispatcher still sends the request, because it knows the proxy.
+ */
+const http1Dispatcher = {
+  dispatch: (options: object, handler: object): boolean =>
+    Reflect.get(globalThis, Symbol.for("undici.globalDispatcher.2")).dispatch(
+      { ...options, allowH2: false },
+      handler,
+    ),
+} as NonNullable<RequestInit["dispatcher"]>;
+
 const transientErrorCodes = /^(RequestTimeout|IncompleteBody|BadDigest|OperationAborted)$/;
 const credentialErrorCodes =
   /^(ExpiredToken|TokenRefreshRequired|InvalidToken|InvalidAccessKeyId|SignatureDoesNotMatch)$/;
@@ -121,7 +133,7 @@ export class S3Client {
       const signed = await this.#signer.client.sign(url + path, request);
       const signal = AbortSignal.timeout(attemptTimeout.ms + Math.ceil(bytes / attemptTimeout.bytesPerMs));
       // Do not follow redirects: a request's signature is valid for one host only.
-      const response = await fetch(signed, { signal, redirect: "manual" });
+      const response = await fetch(signed, { signal, redirect: "manual", dispatcher: http1Dispatcher });
       this.#hasServerEverAnswered = true;
       const body = Buffer.from(await response.arrayBuffer());
       return response.ok ? body : this.#parseErrorResponse(signed.method, response, body);
