@@ -23,14 +23,14 @@ import { type PaymentProvider, type Payout, payOut } from "./pay-out.ts";
 import { askQueue, salePath, waitInQueue } from "./queue.ts";
 import * as reply from "./replies.ts";
 import { Requester } from "./requester.ts";
-import { changeWaitSeconds, eachRow, pageMax } from "./results.ts";
+import { allRows, changeWaitSeconds, eachRow, pageMax } from "./results.ts";
 import { runPayouts } from "./run-payouts.ts";
 import type * as S from "./sale-types.ts";
 import { settlePayment } from "./settlement.ts";
 import type * as T from "./types.ts";
 
-/** The extra time that an export may take. */
-const exportExtraTimeMs = 120_000;
+/** The extra time for a read that may have to go through the market's whole history. */
+const longRead = { delayMs: 120_000 } as const;
 
 export class BazaarClient {
   readonly #api: Requester;
@@ -74,21 +74,14 @@ export class BazaarClient {
     return reply.items(await this.#itemPath.read("", { ...filter }));
   }
 
-  /**
-   * Iterate over all items. Pages are fetched as the caller iterates, so later pages may show a newer state.
-   * See `GET /items`.
-   */
+  /** Iterate over all items. See `GET /items`. */
   eachItem(filter: T.ItemFilter = {}): AsyncIterable<T.Item> {
-    return eachRow("items", (after) =>
-      this.items({ limit: pageMax, ...filter, ...(after !== undefined && { after }) }),
-    );
+    return eachRow("items", (after) => this.items({ limit: pageMax, ...filter, ...(after && { after }) }));
   }
 
   /** Read all pages of items into one array. See `GET /items`. */
   async allItems(filter: T.ItemFilter = {}): Promise<T.Item[]> {
-    const all: T.Item[] = [];
-    for await (const item of this.eachItem(filter)) all.push(item);
-    return all;
+    return await allRows(this.eachItem(filter));
   }
 
   /**
@@ -234,10 +227,15 @@ export class BazaarClient {
    * Read one page of the orders that have units to ship, the oldest first. With `location`, the page shows only the
    * units to ship from that location. You can then pass each order's `parcel` to `shipParcel`. See `GET /to-ship`.
    */
-  async ordersToShip(
-    page: { readonly after?: string; readonly limit?: number; readonly location?: string } = {},
-  ): Promise<O.PackingOrdersPage> {
-    return reply.ordersToShip(await this.#api.readCurrent("/to-ship", { ...page }));
+  async ordersToShip(filter: O.PackingFilter = {}): Promise<O.PackingOrdersPage> {
+    return reply.ordersToShip(await this.#api.readCurrent("/to-ship", { ...filter }));
+  }
+
+  /** Iterate over all orders that have units to ship, the oldest first. See `GET /to-ship`. */
+  eachOrderToShip(filter: O.PackingFilter = {}): AsyncIterable<O.PackingOrder> {
+    return eachRow("orders", (after) =>
+      this.ordersToShip({ limit: pageMax, ...filter, ...(after && { after }) }),
+    );
   }
 
   /**
@@ -343,6 +341,13 @@ export class BazaarClient {
     return reply.purchases(await this.#api.readCurrent("/purchases", { ...filter }));
   }
 
+  /** Iterate over all purchases that need the staff's attention, the newest first. See `GET /purchases`. */
+  eachPurchaseInNeed(filter: O.PurchaseFilter = {}): AsyncIterable<O.Purchase> {
+    return eachRow("purchases", (before) =>
+      this.purchasesInNeed({ limit: pageMax, ...filter, ...(before && { before }) }),
+    );
+  }
+
   /**
    * Record or correct how the buyer paid for an order, or paid the price difference of an exchange.
    * See `POST /orders/{number}/payment`.
@@ -437,14 +442,9 @@ export class BazaarClient {
     return reply.holds(await this.#api.readCurrent("/holds", { ...filter }));
   }
 
-  /**
-   * Iterate over all active holds. Pages are fetched as the caller iterates, so later pages may show a newer state.
-   * See `GET /holds`.
-   */
+  /** Iterate over all active holds. See `GET /holds`. */
   eachHold(filter: T.HoldFilter = {}): AsyncIterable<T.Hold> {
-    return eachRow("holds", (after) =>
-      this.holds({ limit: pageMax, ...filter, ...(after !== undefined && { after }) }),
-    );
+    return eachRow("holds", (after) => this.holds({ limit: pageMax, ...filter, ...(after && { after }) }));
   }
 
   /** Find a hold by its id, even if the hold has ended. See `GET /holds/{id}`. */
@@ -494,9 +494,16 @@ export class BazaarClient {
     return await this.#api.change("POST", `${salePath(name)}/end`, undefined, key, reply.changedSale);
   }
 
-  /** List the sales, each with the state of its queue. See `GET /sales`. */
+  /** Iterate over all sales, the oldest first, each with the state of its queue. See `GET /sales`. */
+  eachSale(filter: { readonly limit?: number } = {}): AsyncIterable<S.SaleState> {
+    return eachRow("sales", async (after) =>
+      reply.sales(await this.#api.get("/-/sales", { limit: pageMax, ...filter, after })),
+    );
+  }
+
+  /** Read all sales into one array. See `GET /sales`. */
   async sales(): Promise<S.SaleState[]> {
-    return reply.sales(await this.#api.get("/-/sales"));
+    return await allRows(this.eachSale());
   }
 
   /** List likely misconfigurations of running sales and bundles. To get only the warnings about one item, pass its id as `item`. See `GET /sale-warnings`. */
@@ -575,13 +582,10 @@ export class BazaarClient {
     return reply.entries(await this.#api.readCurrent("/-/waiting-list", { ...filter }));
   }
 
-  /**
-   * Iterate over all waiting-list entries that still wait. Pages are fetched as the caller iterates, so later pages may
-   * show a newer state. See `GET /waiting-list`.
-   */
+  /** Iterate over all waiting-list entries that still wait. See `GET /waiting-list`. */
   eachWaitingListEntry(filter: S.WaitingListFilter = {}): AsyncIterable<T.WaitingListEntry> {
     return eachRow("entries", (after) =>
-      this.waitingList({ limit: pageMax, ...filter, ...(after !== undefined && { after }) }),
+      this.waitingList({ limit: pageMax, ...filter, ...(after && { after }) }),
     );
   }
 
@@ -600,14 +604,19 @@ export class BazaarClient {
     return reply.orderHistory(await this.#api.readCurrent(`/orders/${number}/history`));
   }
 
-  /** Read the revenue, orders, units and best sellers of a date range (docs/office/reports.md). See `GET /reports/sales`. */
+  /** Read the revenue, orders, units and best sellers of a period (docs/office/reports.md). See `GET /reports/sales`. */
   async salesReport(filter: S.SalesReportFilter = {}): Promise<S.SalesReport> {
     return reply.salesReport(await this.#api.readCurrent("/-/reports/sales", { ...filter }));
   }
 
   /** Read one page of the money that bypassed the payment provider, oldest first. See `GET /reports/cash-book`. */
   async cashBook(filter: S.CashBookFilter = {}): Promise<S.CashBookPage> {
-    return reply.cashBook(await this.#api.readCurrent("/-/reports/cash-book", { ...filter }));
+    return reply.cashBook(await this.#api.readCurrent("/-/reports/cash-book", { ...filter }, longRead));
+  }
+
+  /** Iterate over all rows of the cash book, oldest first. See `GET /reports/cash-book`. */
+  eachCashBookRow(filter: S.CashBookFilter = {}): AsyncIterable<S.CashBookRow> {
+    return eachRow("rows", (after) => this.cashBook({ limit: pageMax, ...filter, ...(after && { after }) }));
   }
 
   /** Export the cash book as the text of a CSV file. See `GET /reports/cash-book`. */
@@ -629,22 +638,15 @@ export class BazaarClient {
   }
 
   async #exportCsv(path: string, options: object): Promise<string> {
-    const { answer } = await this.#api.get(
-      path,
-      { ...options, format: "csv" },
-      { delayMs: exportExtraTimeMs },
-    );
+    const { answer } = await this.#api.get(path, { ...options, format: "csv" }, longRead);
     if (answer.status !== 200) throw unexpected(answer, undefined);
     return answer.body;
   }
 
-  /**
-   * Iterate over all orders, the newest first. Pages are fetched as the caller iterates, so later pages may show a
-   * newer state. See `GET /orders`.
-   */
+  /** Iterate over all orders, the newest first. See `GET /orders`. */
   eachOrder(filter: T.OrderFilter = {}): AsyncIterable<T.Order> {
     return eachRow("orders", (before) =>
-      this.orders({ limit: pageMax, ...filter, ...(before !== undefined && { before }) }),
+      this.orders({ limit: pageMax, ...filter, ...(before && { before }) }),
     );
   }
 
@@ -692,15 +694,14 @@ export class BazaarClient {
    * changes can share a position, so handle them all before you save that position. For a bundle, also follow the names
    * that `changes` returns in `stockDependsOn`. See `GET /changes`.
    */
-  async *eachChange(
+  eachChange(
     filter: Omit<T.ChangeFilter, "wait" | "before"> = {},
   ): AsyncGenerator<T.Change, never, undefined> {
-    let { after = 0 } = filter;
-    for (;;) {
-      const page = await this.changes({ limit: pageMax, ...filter, after, wait: changeWaitSeconds });
-      yield* page.changes;
-      after = page.next;
-    }
+    const all = eachRow<"changes", T.Change>("changes", (after) =>
+      this.changes({ limit: pageMax, ...filter, ...(after && { after }), wait: changeWaitSeconds }),
+    );
+    // Every page of the feed has a `next`.
+    return all as AsyncGenerator<T.Change, never, undefined>;
   }
 
   /**

@@ -34,6 +34,13 @@ export type FulfillmentCancellation = Pick<Fulfillment, "id"> & Pick<Fulfillment
 /** An order without prices or other amounts, as warehouse staff see it. */
 export type PackingOrder = Api["PackingOrder"];
 
+export interface PackingFilter {
+  readonly location?: string;
+  readonly limit?: number;
+  /** The `next` of the previous page. */
+  readonly after?: string;
+}
+
 export interface PackingOrdersPage extends Page {
   readonly orders: readonly PackingOrder[];
 }
@@ -62,7 +69,6 @@ export interface PurchaseFilter extends Omit<Api["PurchasesQuery"], "before"> {
   readonly before?: number | string;
 }
 
-/** A page may be short or empty although it has a `next`. */
 export interface PurchasesPage extends Page {
   readonly purchases: readonly Purchase[];
 }

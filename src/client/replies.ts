@@ -81,12 +81,12 @@ export const holds = pageOf("holds", listParser("the list of holds", parseHold))
 export const entries = pageOf("entries", listParser("the list of entries", generated.parseWaitingListEntry));
 export const ordersToShip = pageOf("orders", listParser("the list of orders", generated.parsePackingOrder));
 export const purchases = pageOf("purchases", listParser("the list of purchases", generated.parsePurchase));
+export const sales = pageOf("sales", listParser("the list of sales", parseSaleState));
 export const orders = pageOf("orders", listParser("the list of orders", parseOrder));
 
 export const itemDefaults = dataOf(generated.parseItemDefaults);
 export const locations = dataOf(listParser("the list of locations", generated.parseLocation));
 export const offerState = dataOf(generated.parseOfferState);
-export const sales = dataOf(listParser("the list of sales", parseSaleState));
 export const saleWarnings = dataOf(listParser("the list of warnings", generated.parseSaleWarning));
 export const salesReport = dataOf(generated.parseSalesReport);
 export const cashBook = pageOf("rows", listParser("the cash book", generated.parseCashBookRow));

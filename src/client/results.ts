@@ -72,3 +72,9 @@ export async function* eachRow<Name extends string, Row>(
     if (page.next === undefined) return;
   }
 }
+
+export async function allRows<Row>(rows: AsyncIterable<Row>): Promise<Row[]> {
+  const all: Row[] = [];
+  for await (const row of rows) all.push(row);
+  return all;
+}

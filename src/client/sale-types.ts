@@ -188,7 +188,6 @@ export interface CashBookFilter extends Pick<OrderFilter, "since" | "until" | "l
 
 export type CashBookExport = Pick<OrderExport, "since" | "until" | "timeZone" | "decimal" | "raw">;
 
-/** A page may be short or empty although it has a `next`. */
 export interface CashBookPage extends Page {
   readonly rows: readonly CashBookRow[];
 }

@@ -413,8 +413,8 @@ export interface ChangeFilter extends Pick<Api["ChangesQuery"], "name" | "prices
 
 export interface Page {
   /**
-   * The cursor for the next page, or `undefined` if this is the last page. Pass it as `before` when listing orders, and
-   * as `after` when listing items, holds or waiting-list entries.
+   * The cursor for the next page, or `undefined` if this is the last page. Pass it as `before` to a list that begins
+   * with the newest row, and as `after` to any other.
    */
   readonly next: string | undefined;
   readonly facts: ReplyFacts;

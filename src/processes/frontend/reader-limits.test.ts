@@ -53,7 +53,7 @@ for (const { what, path, kind, limit, askedMax } of cases)
     assert.deepEqual(statuses, [503, ...Array(limit).fill(200)]);
   });
 
-test("long polls that miss their turn queue again, or get an empty page once their time is over", async (t) => {
+test("long polls that miss their turn queue again, or get 503 once their time is over, because an empty page would hide changes", async (t) => {
   const { world, add, ok } = await shopFor(t);
   const replica = present(world.replicas[0], "a replica");
   await add("Set", { uses: [{ name: "FishCo", units: 1 }] });
@@ -75,8 +75,7 @@ test("long polls that miss their turn queue again, or get an empty page once the
   replica.releaseLists();
   assert.equal(data.length, 1);
   for (const page of await Promise.all(patient)) assert.partialDeepStrictEqual(page, { data });
-  const empty = { data: [], next: "1" };
-  assert.deepEqual(await Promise.all(hurried), [503, empty, { ...empty, stockDependsOn: ["FishCo"] }, 404]);
+  assert.deepEqual(await Promise.all(hurried), [503, 503, 503, 503]);
 });
 
 describe("stalled downloads", { timeout: 60_000 }, () => {

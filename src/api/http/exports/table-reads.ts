@@ -18,8 +18,10 @@ import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { readItemRows, readOrders, readRows } from "../reads/decoding.ts";
 import { askReplicas, freshnessAt, type ReadServices } from "../reads/read-services.ts";
 import { hasRulesVersion } from "../request/has-rules.ts";
-import { exportLimits } from "../request/limits.ts";
+import type { NodeHttpContext } from "../request/http-context.ts";
+import { exportLimits, httpLimits } from "../request/limits.ts";
 import type { Problem } from "../request/problem.ts";
+import { isDisconnected } from "../request/unread-replies.ts";
 import type { ListQuery, ReadResult } from "../services/replica-client.ts";
 
 /** A time range in Unix milliseconds. `since` is inclusive, and `until` is exclusive. */
@@ -69,25 +71,31 @@ export class TableReads {
   readonly #services: ReadServices;
   /** The log position of the state that the export shows. */
   readonly #snapshotPosition: Position;
-  readonly #beforeQuery: () => void;
+  readonly #http: NodeHttpContext | undefined;
 
-  private constructor(services: ReadServices, at: Position, beforeQuery: () => void) {
+  private constructor(services: ReadServices, at: Position, http: NodeHttpContext | undefined) {
     this.#services = services;
     this.#snapshotPosition = at;
-    this.#beforeQuery = beforeQuery;
+    this.#http = http;
   }
 
   /**
    * Creates a reader for the tables as of a log position that includes every change acknowledged before this call.
-   * `beforeQuery` may throw to end the reading.
+   * Pass `http` if the reading may take long, and is useless once that client has left.
    */
-  static async open(services: ReadServices, beforeQuery = (): void => {}): Promise<TableReads> {
+  static async open(services: ReadServices, http?: NodeHttpContext): Promise<TableReads> {
     const deadlineMs = services.now() + requestTimeouts.readDeadlineMs;
     const at = await new Promise<Position | undefined>((resolve) =>
       services.barriers.getPosition(deadlineMs, resolve),
     );
     if (at === undefined) throw new TableUnavailable();
-    return new TableReads(services, at, beforeQuery);
+    return new TableReads(services, at, http);
+  }
+
+  /** Many queries may pass before there is a row to send, so each restarts the connection's timeout. */
+  #beforeQuery(): void {
+    if (this.#http && isDisconnected(this.#http)) throw new TableUnavailable();
+    this.#http?.request.socket.setTimeout(httpLimits.connectionTimeoutMs);
   }
 
   async #queryList(query: ListQuery): Promise<RowsResult> {

@@ -5,6 +5,7 @@ import {
   startWorldForTest,
   type World,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
+import { pagedPaths } from "../../../processes/frontend/test-support/paged-lists.test-support.ts";
 
 const awkward = 'é&+%>;],"next":"1"}';
 const origin = "https://shop.example";
@@ -34,23 +35,17 @@ test("every paged route is followed by its Link header, which keeps the filters"
     const [name, rare] = [`Wine ${i}`, `Rare ${i}`];
     const line = { name, quantity: 1, customer: i === 2 ? "bob" : awkward };
     for (const [path, body] of [
-      ["/stocks", { name, priceMinor: 1, quantity: 9, requiresShipping: true }],
+      ["/stocks", { name, priceMinor: 2, quantity: 9, requiresShipping: true }],
       ["/stocks", { name: rare, priceMinor: 1, quantity: 0 }],
       ["/orders", line],
-      [`/orders/${i}/payment`, { paid: "elsewhere" }],
+      [`/orders/${i}/payment`, { paid: "elsewhere", amountMinor: 1 }],
       ["/holds", line],
       ["/waiting-list", { ...line, name: rare }],
       ["/sales", { name: `drop-${i}`, items: [name], opensAt: "2099-01-01T00:00:00Z" }],
     ] as const)
       assert.equal((await world.post(path, body)).body.error, undefined);
   }
-  const { paths } = (await (await fetch(`${world.url}/openapi.json`)).json()) as {
-    paths: Record<string, { get?: { parameters?: readonly { name?: string }[] } }>;
-  };
-  const paged = Object.keys(paths).filter((path) =>
-    paths[path]?.get?.parameters?.some(({ name }) => name === "after"),
-  );
-  assert.ok(paged.length >= 7, paged.join());
+  const paged = await pagedPaths(world);
   const filtered = [
     "/orders?after=0&",
     `/orders?customer=${encodeURIComponent(awkward)}&`,

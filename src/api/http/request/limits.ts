@@ -102,10 +102,7 @@ export const listLimits = {
   waiting: 500,
   /** Maximum number of sales reports at once. Further ones get a 503. */
   reports: 16,
-  /**
-   * A replica may interrupt a search and return an empty page. The front-end then continues the search until this long
-   * after the request arrived.
-   */
+  /** After this time, a page ends with the rows found so far. Without a row, only a search that scans ends. */
   continueMs: 1_000,
 } as const;
 
@@ -120,7 +117,7 @@ export const changeFeedLimits = {
   pagesAtOnce: 4,
   /**
    * A request that has waited this long for its turn gets 503, because the page would come too late. A long poll queues
-   * again instead, and gets an empty page when its time is over.
+   * again instead, until its time is over.
    */
   turnWaitMs: 2_000,
   /** The longest time that a reader may wait for changes. */
@@ -130,11 +127,6 @@ export const changeFeedLimits = {
    * readers would then poll in a tight loop.
    */
   drainingWaitMs: 1_000,
-  /**
-   * A replica may stop searching for an item's changes before it has found any. The front-end then asks it to continue,
-   * until this long after the request arrived.
-   */
-  continueMs: 1_000,
   /**
    * A change that contains customer data may be sent to a client only within this time after it was read from a
    * replica. The reply to an erasure is delayed by the same time, so that no erased data is sent after that reply.

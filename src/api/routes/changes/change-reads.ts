@@ -14,7 +14,7 @@ import { safeDefaultsSince } from "../../../market/versions.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
-import { respondPage } from "../../http/pages/next-link.ts";
+import { cursorOfEmptyPage, respondPage } from "../../http/pages/next-link.ts";
 import { readItemRows, tryDecode } from "../../http/reads/decoding.ts";
 import {
   failRead,
@@ -174,13 +174,8 @@ export class ChangeReads {
       const nowMs = this.#services.now();
       if (nowMs - queuedMs <= changeFeedLimits.turnWaitMs)
         this.#askReplica(read, freshness, queuedMs + requestTimeouts.readDeadlineMs);
-      else if (read.waitUntilMs === read.http.startedMs) failRead(read.http);
-      else if (this.#mayWait(read) && nowMs < this.#waitUntilMs(read))
-        this.#queue.push({ ...turn, queuedMs: nowMs });
-      else
-        this.#addComponents(read, freshness, (completed) =>
-          this.#sendPage(completed, emptyRows, position(read.query.after)),
-        );
+      else if (this.#mayWait(read)) this.#queue.push({ ...turn, queuedMs: nowMs });
+      else failRead(read.http);
     }
   }
 
@@ -226,7 +221,6 @@ export class ChangeReads {
 
   #handlePage(read: PendingChangesRead, freshness: Freshness, found: ReadResult): void {
     const { http, query } = read;
-    const waitUntilMs = this.#waitUntilMs(read);
     if (found.kind === "failed") return failRead(http);
     if (found.next === undefined) {
       if (query.item === undefined) return failRead(http);
@@ -235,24 +229,13 @@ export class ChangeReads {
       return respondProblem(http, itemNotFound(query.item), addPositionHeader([], found.position));
     }
     const next = position(found.next);
-    if (query.before !== undefined) return this.#sendPage(read, found.rows, next, found.position);
-    const isEmpty = found.rows[0] === 0;
-    const nowMs = this.#services.now();
-    if (isEmpty && this.#mayWait(read)) {
-      const rest = { ...read, query: { ...query, after: next } };
-      // The replica stopped searching before the end of the feed, so ask it to continue.
-      if (
-        next < found.position &&
-        nowMs < Math.max(waitUntilMs, http.startedMs + changeFeedLimits.continueMs)
-      )
-        return this.#requestPage(rest, freshness);
-      if (nowMs < waitUntilMs) return this.#waitForNextPosition(rest, next);
-    }
-    return this.#sendPage(read, found.rows, next);
+    if (found.rows[0] === 0 && next >= found.position && this.#mayWait(read))
+      return this.#waitForNextPosition({ ...read, query: { ...query, after: next } }, next);
+    return this.#sendPage(read, freshness, found, next);
   }
 
-  #mayWait({ http }: PendingChangesRead): boolean {
-    return !this.#isStopping && !isDisconnected(http);
+  #mayWait(read: PendingChangesRead): boolean {
+    return !this.#isStopping && !isDisconnected(read.http) && this.#services.now() < this.#waitUntilMs(read);
   }
 
   #waitUntilMs({ http, waitUntilMs }: PendingChangesRead): number {
@@ -271,24 +254,31 @@ export class ChangeReads {
     const deadlineMs = Math.min(this.#waitUntilMs(read), now() + requestTimeouts.readDeadlineMs);
     replicas.ask({ kind: "position" }, freshness, "replica", deadlineMs, ({ kind }) => {
       if (kind === "rows") this.#requestPage(read, freshness);
-      else if (now() < this.#waitUntilMs(read) && !this.#isStopping) this.#waitForNextPosition(read, seen);
-      else this.#sendPage(read, emptyRows, seen);
+      else if (this.#mayWait(read)) this.#waitForNextPosition(read, seen);
+      else this.#sendPage(read, freshness, { rows: emptyRows, position: seen }, seen);
     });
   }
 
+  /** Reads on if the page turns out to be empty before the end of the feed. */
   #sendPage(
-    { http, query, stockDependsOn }: PendingChangesRead,
-    rows: Uint8Array,
+    read: PendingChangesRead,
+    freshness: Freshness,
+    found: { readonly rows: Uint8Array; readonly position: Position },
     next: Position,
-    at = next,
   ): void {
-    void this.#pageRenderer.render({ rows, next, stockDependsOn }).then(async (page) => {
+    const { http, query, stockDependsOn } = read;
+    const cursor = query.before === undefined ? "after" : "before";
+    const isAtEnd = cursor === "after" ? next >= found.position : next === 0;
+    void this.#pageRenderer.render({ rows: found.rows, next, stockDependsOn }).then(async (page) => {
       if (page === undefined) return failRead(http);
+      if (!isAtEnd && cursorOfEmptyPage(page) !== undefined && !isDisconnected(http))
+        return this.#requestPage({ ...read, query: { ...query, [cursor]: next } }, freshness);
       const lacking = await recheckPermission(http.caller, allowOperators("read"));
       if (lacking !== undefined) return respondProblem(http, lacking);
-      const headers = addPositionHeader(uncachedHeaders(this.#services, http, false), at);
-      if (query.before === undefined) return respondPage(http, page, headers);
-      return next > 0 ? respondPage(http, page, headers, "before") : respond(http, 200, page, headers);
+      const headers = uncachedHeaders(this.#services, http, false);
+      addPositionHeader(headers, cursor === "after" ? next : found.position);
+      if (isAtEnd && cursor === "before") return respond(http, 200, page, headers);
+      return respondPage(http, page, headers, { cursor, mayBeEmpty: isAtEnd });
     });
   }
 }

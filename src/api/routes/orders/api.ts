@@ -61,7 +61,7 @@ const orderListAccess = { ...allowOperators("read", "checkout"), buyers: true } 
 
 const listOrdersRoute = route("GET /orders", {
   summary:
-    "List orders, newest first. A page may be short or empty although more orders follow, so read on until a reply has no `Link` header. A key with only the scope `checkout` must filter the list by `customer` or `reference`. A key with only the scope `fulfill` can request nothing but the CSV export with `shipping=true`.",
+    "List orders, newest first. A search with `q` or `uses` scans the orders, so its pages may be empty although more follow. A key with only the scope `checkout` must filter the list by `customer` or `reference`. A key with only the scope `fulfill` can request nothing but the CSV export with `shipping=true`.",
   allow: { ...orderListAccess, ...allowOperators("read", "checkout", "fulfill") },
   query: orderFilters,
   reply: page(orderReply),

@@ -153,7 +153,7 @@ async function listOrdersToShip({
 >): Promise<void> {
   const { limit: given, location: named, ...conditions } = query;
   let wanted = given ?? requestLimits.pageDefault;
-  const reads = await TableReads.open(context);
+  const reads = await TableReads.open(context, http);
   const location = await readLocationName(reads, named);
   const picker = new StockPicker(reads);
   const found: PackingOrder[] = [];

@@ -7,7 +7,6 @@ import { bookedSign } from "../../../market/money/order-payment.ts";
 import { latestOutcome, numbersOf } from "../../../market/money/purchase.ts";
 import { bookedMethods } from "../../../market/tables/order-events.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { failureResponder } from "../../http/handler-failure.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import {
@@ -16,7 +15,7 @@ import {
   respondData,
   respondProblem,
 } from "../../http/request/http-context.ts";
-import { orderNotFound, problem, readTimedOut } from "../../http/request/problem.ts";
+import { orderNotFound, problem } from "../../http/request/problem.ts";
 import { route, submit } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import { boolean, data, integer, page, reply, string, stringEnum } from "../../http/schemas/replies.ts";
@@ -90,11 +89,11 @@ export const api = featureApi({
     }),
     route("GET /purchases", {
       summary:
-        "List the purchases with a payment or refund that staff must look at, newest first. A purchase is an order together with its exchanges. A page may be short or empty although more follow.",
+        "List the purchases with a payment or refund that staff must look at, newest first. A purchase is an order together with its exchanges.",
       allow: allowOperators("read"),
       query: purchaseFilters,
       reply: page(purchaseReply),
-      handle: (call) => void listPurchases(call).catch(failureResponder(call, readTimedOut)),
+      handle: listPurchases,
     }),
     route("POST /orders/:number/payment", {
       ...orderRouteOptions,

@@ -14,19 +14,14 @@ import type { OrderState } from "../../../market/tables/rows.ts";
 import { isSameCustomer } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { safeDefaultsSince } from "../../../market/versions.ts";
-import { TableReads } from "../../http/exports/table-reads.ts";
-import { respondPage } from "../../http/pages/next-link.ts";
-import { uncachedHeaders } from "../../http/reads/read-services.ts";
+import { respondCollectedPage, type SearchStep } from "../../http/collected-page.ts";
+import type { TableReads } from "../../http/exports/table-reads.ts";
 import { hasRulesVersion } from "../../http/request/has-rules.ts";
-import { addPositionHeader } from "../../http/request/http-context.ts";
 import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
 import { orderConditions, toOrderSelection } from "../orders/reading/order-conditions.ts";
 import { readPurchase, readSharers } from "../orders/reading/read-purchase.ts";
-
-/** After this time, a page ends with the purchases found so far. */
-const pageTimeLimitMs = 1_000;
 
 export const purchaseFilters = {
   customer: orderConditions.customer,
@@ -77,8 +72,8 @@ async function candidatePurchase(
   };
 }
 
-async function readPage(reads: TableReads, filter: Listing, isLate: () => boolean): Promise<object> {
-  const { customer, order, before, mayNeedStaff, limit = requestLimits.pageDefault } = filter;
+async function* searchPurchases(reads: TableReads, filter: Listing): AsyncGenerator<SearchStep, void> {
+  const { customer, order, before, mayNeedStaff } = filter;
   const selection = {
     ...((customer ?? order) === undefined && {
       unsettled: true as const,
@@ -90,24 +85,18 @@ async function readPage(reads: TableReads, filter: Listing, isLate: () => boolea
       ...(before !== undefined && { before }),
     }),
   };
-  const data: object[] = [];
   for await (const { orders, next } of reads.newestOrders(selection, requestLimits.pageDefault)) {
     for (const state of orders) {
-      const shown = await candidatePurchase(reads, state, filter);
-      if (shown !== undefined) data.push(shown);
-      if (data.length === limit || isLate()) return { data, next: `${state.order.number}` };
+      const [row, cursor] = [await candidatePurchase(reads, state, filter), state.order.number];
+      yield { found: row ? [{ row, cursor }] : [], next: cursor };
     }
-    if (next !== undefined && isLate()) return { data, next: `${next}` };
+    yield { found: [], next };
   }
-  return { data };
 }
 
-export async function listPurchases({ context, http, query }: Call<undefined, Filter>): Promise<void> {
-  const reads = await TableReads.open(context);
-  const untilMs = context.now() + pageTimeLimitMs;
-  const { cardRefunds } = readSettingValues(payoutSettings, context.config);
-  const mayNeedStaff = hasRulesVersion(context.replicas.rules, safeDefaultsSince);
-  const page = await readPage(reads, { ...query, cardRefunds, mayNeedStaff }, () => context.now() >= untilMs);
-  const headers = addPositionHeader(uncachedHeaders(context, http, false), reads.position);
-  return respondPage(http, JSON.stringify(page), headers, "before");
+export function listPurchases(call: Call<undefined, Filter>): void {
+  const { cardRefunds } = readSettingValues(payoutSettings, call.context.config);
+  const mayNeedStaff = hasRulesVersion(call.context.replicas.rules, safeDefaultsSince);
+  const listing = { ...call.query, cardRefunds, mayNeedStaff };
+  respondCollectedPage(call, "before", (reads) => searchPurchases(reads, listing));
 }

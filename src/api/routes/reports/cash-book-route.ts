@@ -2,20 +2,15 @@
 
 import { movementKinds } from "../../../market/money/cash-movements.ts";
 import { bookedMethods } from "../../../market/tables/order-events.ts";
-import { requestLimits } from "../../../market/values/request-limits.ts";
+import { respondCollectedPage, type SearchStep } from "../../http/collected-page.ts";
 import { csvStyleParameters, periodParameters, withExport } from "../../http/exported.ts";
 import { type Cell, type CsvStyle, csvLineFormatter } from "../../http/exports/csv-table.ts";
 import type { TableTextGenerator } from "../../http/exports/export-table.ts";
-import { type Period, TableReads } from "../../http/exports/table-reads.ts";
-import { failureResponder } from "../../http/handler-failure.ts";
-import { respondPage } from "../../http/pages/next-link.ts";
-import { uncachedHeaders } from "../../http/reads/read-services.ts";
+import type { Period, TableReads } from "../../http/exports/table-reads.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import { addPositionHeader } from "../../http/request/http-context.ts";
-import { readTimedOut } from "../../http/request/problem.ts";
-import { type Call, route } from "../../http/route.ts";
+import { route } from "../../http/route.ts";
 import { actorReply } from "../../http/schemas/actor-reply.ts";
-import { describe, type ValuesOf } from "../../http/schemas/reader.ts";
+import { describe } from "../../http/schemas/reader.ts";
 import {
   integer,
   namedSchema,
@@ -28,9 +23,6 @@ import {
 import { limit, parameter, queryInteger } from "../../http/schemas/url.ts";
 import { balanceReply } from "../orders/fields/schemas.ts";
 import { type CashBookRow, readCashBook } from "./read-cash-book.ts";
-
-/** After this time, a page ends with the rows found so far. */
-const pageTimeLimitMs = 1_000;
 
 const rowReply = namedSchema(
   "CashBookRow",
@@ -77,24 +69,14 @@ const listQuery = {
   limit,
 };
 
-async function listCashBook({
-  context,
-  http,
-  query,
-}: Call<undefined, ValuesOf<typeof listQuery>>): Promise<void> {
-  const { after, limit = requestLimits.pageDefault, ...period } = query;
-  const reads = await TableReads.open(context);
-  const untilMs = context.now() + pageTimeLimitMs;
-  const data: CashBookRow[] = [];
-  let next: number | undefined;
-  for await (const found of readCashBook(reads, period, after)) {
-    data.push(...found.rows);
-    // A command has at most one row, so a page can end at any row's position.
-    next = data.length > limit ? data[limit - 1]?.position : found.next;
-    if (data.length >= limit || context.now() >= untilMs) break;
-  }
-  const headers = addPositionHeader(uncachedHeaders(context, http, false), reads.position);
-  return respondPage(http, JSON.stringify({ data: data.slice(0, limit), next: next?.toString() }), headers);
+async function* searchCashBook(
+  reads: TableReads,
+  period: Period,
+  after: number | undefined,
+): AsyncGenerator<SearchStep, void> {
+  // A command has at most one row, so a page can end at any row's position.
+  for await (const { rows, next } of readCashBook(reads, period, after))
+    yield { found: rows.map((row) => ({ row, cursor: row.position })), next };
 }
 
 const amountCell = (minor: number | undefined): Cell => (minor === undefined ? undefined : { minor });
@@ -134,11 +116,12 @@ async function* exportCashBook(
 export const cashBookRoute = withExport(
   route("GET /reports/cash-book", {
     summary:
-      "List the payments, refunds and corrections that bypassed the payment provider, such as cash and bank transfers, in the order in which they were entered. Each settlement by hand is listed too, with the debt that it ended. A page may be short or empty although more follow.",
+      "List the payments, refunds and corrections that bypassed the payment provider, such as cash and bank transfers, in the order in which they were entered. Each settlement by hand is listed too, with the debt that it ended.",
     allow: allowOperators("read"),
     query: listQuery,
     reply: page(rowReply),
-    handle: (call) => void listCashBook(call).catch(failureResponder(call, readTimedOut)),
+    handle: (call) =>
+      respondCollectedPage(call, "after", (reads) => searchCashBook(reads, call.query, call.query.after)),
   }),
   { ...periodParameters, ...csvStyleParameters },
   exportCashBook,

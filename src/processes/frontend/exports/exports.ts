@@ -21,7 +21,7 @@ import {
   respondProblem,
   whenDrained,
 } from "../../../api/http/request/http-context.ts";
-import { exportLimits, httpLimits } from "../../../api/http/request/limits.ts";
+import { exportLimits } from "../../../api/http/request/limits.ts";
 import { recordReplyDuration } from "../../../api/http/request/metrics.ts";
 import { readTimedOut, tooManyListRequests } from "../../../api/http/request/problem.ts";
 import { isDisconnected } from "../../../api/http/request/unread-replies.ts";
@@ -64,7 +64,7 @@ export class Exports implements Exporter {
   ): Promise<void> {
     const { response } = http;
     try {
-      const reads = await TableReads.open(this.#services, () => keepConnected(http));
+      const reads = await TableReads.open(this.#services, http);
       const texts = whileConnected(http, table(reads, this.#context.renderer, options, this.#market));
       const headers = ["cache-control", cacheControl, "content-type", exportMediaTypes[options.format]];
       await (isSpooled(http) ? sendWithContentLength : sendParts)(http, headers, texts);
@@ -79,15 +79,6 @@ export class Exports implements Exporter {
 }
 
 const isSpooled = ({ request }: NodeHttpContext): boolean => request.httpVersion !== "1.1";
-
-/**
- * An export may read many pages before it has a row to send. So each query restarts the connection's timeout, or ends
- * the export if its client has left.
- */
-function keepConnected(http: NodeHttpContext): void {
-  if (isDisconnected(http)) throw new TableUnavailable();
-  http.request.socket.setTimeout(httpLimits.connectionTimeoutMs);
-}
 
 async function* whileConnected<Part>(
   http: NodeHttpContext,

@@ -3,16 +3,16 @@
  * (row-lookups.ts), they are read under a lease or after a read barrier. But they are read from followers, and only a
  * few at a time, so a slow list never delays an order.
  *
- * A page may be short or empty although there are more orders, because a replica stops searching after a while and
- * reports how far it got. After an empty page the front-end continues the search for a moment, so that few clients see
- * one. These partial searches may see different states; the reply then has the position of the oldest.
+ * A replica stops searching after a while, and reports how far it got. After an empty page the front-end continues the
+ * search. These partial searches may see different states; the reply then has the position of the oldest.
  */
 
 import { type OrderNumber, orderNumber, type Position, position } from "../../../../lib/units.ts";
 import { requestLimits } from "../../../../market/values/request-limits.ts";
 import type { Freshness } from "../../../../protocol/reads/read-request.ts";
+import { requestTimeouts } from "../../../../protocol/request-deadlines.ts";
 import { orderNumberMayBeReused } from "../../../../protocol/restoration.ts";
-import { respondPage } from "../../../http/pages/next-link.ts";
+import { cursorOfEmptyPage, respondPage } from "../../../http/pages/next-link.ts";
 import { ConcurrencyLimiter } from "../../../http/reads/concurrency-limiter.ts";
 import type { Consistency } from "../../../http/reads/consistency.ts";
 import { tryReadOrder } from "../../../http/reads/decoding.ts";
@@ -34,6 +34,7 @@ import {
 import { listLimits } from "../../../http/request/limits.ts";
 import { otherCustomerProblem } from "../../../http/request/own-customer.ts";
 import { orderLost } from "../../../http/request/problem.ts";
+import { isDisconnected } from "../../../http/request/unread-replies.ts";
 import type { Call } from "../../../http/route.ts";
 import type { ListRenderer } from "../../../http/route-context.ts";
 import type { ValuesOf } from "../../../http/schemas/reader.ts";
@@ -48,6 +49,8 @@ interface PendingOrdersRead {
   readonly filter: Extract<ListQuery, { kind: "orders" }>;
   readonly consistency: Consistency;
   readonly http: NodeHttpContext;
+  /** Each continuation of the search has a deadline of its own. */
+  readonly deadlineMs: number;
   /**
    * Set if earlier queries for this page ran out of time without finding an order. The value is the lowest log position
    * that any of them saw.
@@ -93,7 +96,9 @@ export class OrderLists {
       limit,
     } as const;
     return whenPositionReached(this.#services, this.#lease, http, consistency, () =>
-      this.#limiter.run(http, () => this.#startRead({ http, filter, consistency })),
+      this.#limiter.run(http, () =>
+        this.#startRead({ http, filter, consistency, deadlineMs: readDeadlineMs(http) }),
+      ),
     );
   }
 
@@ -110,7 +115,7 @@ export class OrderLists {
   }
 
   #readAfterBarrier(list: PendingOrdersRead): void {
-    this.#services.barriers.getPosition(readDeadlineMs(list.http), (at) => {
+    this.#services.barriers.getPosition(list.deadlineMs, (at) => {
       if (at === undefined) failRead(list.http, list.consistency);
       else this.#requestPage(list, freshnessAtHigherPosition(at, list.consistency.atLeast));
     });
@@ -122,35 +127,40 @@ export class OrderLists {
     onAnswer = (found: ReadResult): void => this.#handlePage(list, freshness, found),
   ): void {
     const { replicas, now } = this.#services;
-    const { filter } = list;
-    const deadlineMs = readDeadlineMs(list.http);
+    const { filter, deadlineMs } = list;
     const withinMs = Math.max(0, Math.ceil(deadlineMs - now()));
     // Request one extra row, to detect whether there is a next page.
     replicas.askList({ ...filter, limit: filter.limit + 1, withinMs }, freshness, deadlineMs, onAnswer);
   }
 
   #handlePage(list: PendingOrdersRead, freshness: Freshness, found: ReadResult): void {
-    const { http, consistency, filter, emptyAt } = list;
+    const { http, consistency, emptyAt } = list;
     if (found.kind === "failed") return failRead(http, consistency);
-    const { next, rows } = found;
-    const isEmpty = rows[0] === 0;
-    const at = position(Math.min(found.position, emptyAt ?? found.position));
-    if (isEmpty && next !== undefined && this.#services.now() < http.startedMs + listLimits.continueMs)
-      return this.#requestPage({ ...list, filter: { ...filter, before: next }, emptyAt: at }, freshness);
-    const seen = { ...found, position: at };
-    const after = isEmpty ? this.#possiblyLostOrder(list) : undefined;
+    const seen = { ...found, position: position(Math.min(found.position, emptyAt ?? found.position)) };
+    const after = found.rows[0] === 0 ? this.#possiblyLostOrder(list) : undefined;
     return after === undefined
-      ? this.#sendPage(list, seen)
+      ? this.#sendPage(list, freshness, seen)
       : this.#sendPageUnlessCursorLost(list, after, freshness, seen);
   }
 
-  #sendPage({ http, consistency, filter }: PendingOrdersRead, found: RowsResult): void {
+  #sendPage(list: PendingOrdersRead, freshness: Freshness, found: RowsResult): void {
+    const { http, consistency, filter } = list;
     void this.#pageRenderer
       .render({ ...found, limit: filter.limit, owner: http.caller.actor?.buyer })
       .then((page) => {
         if (page === undefined) return failRead(http, consistency);
+        const nowMs = this.#services.now();
+        const isScan = (filter.search?.q ?? filter.uses) !== undefined;
+        const mayBeEmpty = isScan && nowMs >= http.startedMs + listLimits.continueMs;
+        const before = mayBeEmpty ? undefined : cursorOfEmptyPage(page);
+        if (before !== undefined && !isDisconnected(http)) {
+          const deadlineMs = nowMs + requestTimeouts.readDeadlineMs;
+          const rest = { ...filter, before: Number(before) };
+          return this.#requestPage({ ...list, filter: rest, deadlineMs, emptyAt: found.position }, freshness);
+        }
         const headers = uncachedHeaders(this.#services, http, consistency.stale);
-        return respondPage(http, page, addPositionHeader(headers, found.position), "before");
+        addPositionHeader(headers, found.position);
+        return respondPage(http, page, headers, { cursor: "before", mayBeEmpty });
       });
   }
 
@@ -176,10 +186,10 @@ export class OrderLists {
   ): void {
     const { http, consistency } = list;
     const query = { kind: "order", number: after } as const;
-    this.#services.replicas.ask(query, freshness, "replica", readDeadlineMs(http), (known) => {
+    this.#services.replicas.ask(query, freshness, "replica", list.deadlineMs, (known) => {
       if (known.kind === "failed") failRead(http, consistency);
       else if (tryReadOrder(known.rows) === undefined) rejectRequest(http, orderLost(after));
-      else this.#sendPage(list, found);
+      else this.#sendPage(list, freshness, found);
     });
   }
 }
