@@ -2927,7 +2927,7 @@ export interface components {
             /** @description Wait for a state at or beyond this position. */
             readonly atLeast?: number;
             /**
-             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only `since` and `until`. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
+             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
              * @enum {string}
              */
             readonly format?: "csv" | "jsonl";
@@ -2945,14 +2945,20 @@ export interface components {
             readonly reference?: string;
             /** @description Search by order number, sku or product. The search also finds your text within item names, customers, references, metadata values and tracking texts. `#17` finds only order 17. */
             readonly q?: string;
+            /** @description The period's first day, such as 2027-03-01. */
+            readonly from?: string;
+            /** @description The period's last day, which is included. */
+            readonly to?: string;
+            /** @description The IANA name of the zone in which days begin, and in which a CSV export writes its times, such as Europe/Berlin; by default UTC. */
+            readonly timeZone?: string;
             /**
              * Format: date-time
-             * @description Only what happened at this time or later.
+             * @description In place of `from`: only what happened at this time or later.
              */
             readonly since?: string;
             /**
              * Format: date-time
-             * @description Only what happened before this time.
+             * @description In place of `to`: only what happened before this time.
              */
             readonly until?: string;
             /**
@@ -2973,11 +2979,9 @@ export interface components {
              * @enum {string}
              */
             readonly decimal?: "comma" | "point";
-            /** @description With `format=csv`: the IANA name of the zone in which times are written, such as Europe/Berlin; by default UTC. */
-            readonly timeZone?: string;
             /** @description If true, the CSV export has texts as they were typed. Otherwise, Bazaar puts an apostrophe before a leading `=`, `+`, `-` or `@`, so that spreadsheets do not run a buyer's text as a formula. Never open a raw export in a spreadsheet. */
             readonly raw?: boolean;
-            /** @description If true, the CSV export has a row for each payment and refund, with discounts, shipping and tax. `since` and `until` then apply to the time of each row. Money that staff pay out later is a further `refund` row, whose `amount` is 0. */
+            /** @description If true, the CSV export has a row for each payment and refund, with discounts, shipping and tax. The period then applies to the time of each row. Money that staff pay out later is a further `refund` row, whose `amount` is 0. */
             readonly payments?: boolean;
             /**
              * @description Adds detail to the CSV export of payments (`payments=true`). With `parts`, each refund is split into columns for goods, discount, shipping, fee and tax. With `taxes`, each payment or refund gets one row per tax.
@@ -3000,7 +3004,7 @@ export interface components {
             /** @description Wait for a state at or beyond this position. */
             readonly atLeast?: number;
             /**
-             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only `since` and `until`. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
+             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
              * @enum {string}
              */
             readonly format?: "csv" | "jsonl";
@@ -3016,14 +3020,20 @@ export interface components {
             readonly after?: number;
         };
         readonly ChangesQuery: {
+            /** @description The period's first day, such as 2027-03-01. */
+            readonly from?: string;
+            /** @description The period's last day, which is included. */
+            readonly to?: string;
+            /** @description The IANA name of the zone in which days begin, and in which a CSV export writes its times, such as Europe/Berlin; by default UTC. */
+            readonly timeZone?: string;
             /**
              * Format: date-time
-             * @description Only what happened at this time or later.
+             * @description In place of `from`: only what happened at this time or later.
              */
             readonly since?: string;
             /**
              * Format: date-time
-             * @description Only what happened before this time.
+             * @description In place of `to`: only what happened before this time.
              */
             readonly until?: string;
             /**
@@ -3031,8 +3041,6 @@ export interface components {
              * @enum {string}
              */
             readonly decimal?: "comma" | "point";
-            /** @description With `format=csv`: the IANA name of the zone in which times are written, such as Europe/Berlin; by default UTC. */
-            readonly timeZone?: string;
             /** @description If true, the CSV export has texts as they were typed. Otherwise, Bazaar puts an apostrophe before a leading `=`, `+`, `-` or `@`, so that spreadsheets do not run a buyer's text as a formula. Never open a raw export in a spreadsheet. */
             readonly raw?: boolean;
             /** @description Only changes after this log position. To read on, send the previous reply's `next`. */
@@ -3051,7 +3059,7 @@ export interface components {
             /** @description Seconds to wait for the next change if there is none. */
             readonly wait?: number;
             /**
-             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only `since` and `until`. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
+             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
              * @enum {string}
              */
             readonly format?: "csv" | "jsonl";
@@ -3081,12 +3089,22 @@ export interface components {
             readonly after?: number;
         };
         readonly SalesReportQuery: {
-            /** @description The first day, such as 2027-03-01; by default today. */
+            /** @description The period's first day, such as 2027-03-01. */
             readonly from?: string;
-            /** @description The last day, which is included; by default today. */
+            /** @description The period's last day, which is included. */
             readonly to?: string;
-            /** @description The IANA name of the zone in which days and hours begin, such as Europe/Berlin; by default UTC. */
+            /** @description The IANA name of the zone in which days begin, and in which a CSV export writes its times, such as Europe/Berlin; by default UTC. */
             readonly timeZone?: string;
+            /**
+             * Format: date-time
+             * @description In place of `from`: only what happened at this time or later.
+             */
+            readonly since?: string;
+            /**
+             * Format: date-time
+             * @description In place of `to`: only what happened before this time.
+             */
+            readonly until?: string;
             /**
              * @description Whether the report has figures for each hour or each day; by default `day`. A daily report covers at most 1096 days, and an hourly report at most 92 days.
              * @enum {string}

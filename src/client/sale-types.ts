@@ -15,6 +15,7 @@ import type {
   OrderExport,
   OrderFilter,
   Page,
+  Period,
   Refused,
   ReplyFacts,
   Sale,
@@ -181,12 +182,12 @@ export interface CashBookRow extends Omit<Api["CashBookRow"], "by"> {
   readonly by?: Actor;
 }
 
-export interface CashBookFilter extends Pick<OrderFilter, "since" | "until" | "limit"> {
+export interface CashBookFilter extends Period, Pick<OrderFilter, "limit"> {
   /** The `next` of the previous page. */
   readonly after?: number | string;
 }
 
-export type CashBookExport = Pick<OrderExport, "since" | "until" | "timeZone" | "decimal" | "raw">;
+export type CashBookExport = Period & Pick<OrderExport, "decimal" | "raw">;
 
 export interface CashBookPage extends Page {
   readonly rows: readonly CashBookRow[];

@@ -371,7 +371,7 @@ export type HoldQueryResult = LookupResult<{ hold: Hold }>;
 export type ProductResult = LookupResult<{ product: Product }>;
 
 /** The query parameters that say how a table is exported (docs/office/reports.md). */
-type TableFormat = "decimal" | "timeZone" | "raw";
+type TableFormat = "decimal" | "raw";
 
 /** The query parameters that choose what a table of orders lists. */
 type OrderTable = "payments" | "breakdown" | "shipping" | "location" | "revenue";
@@ -385,6 +385,9 @@ export interface ItemFilter
   /** Selects retired items instead of active items. */
   readonly retired?: boolean;
 }
+
+/** The period of any report or export: whole days in a time zone, or exact times. */
+export interface Period extends Pick<Api["OrdersQuery"], "from" | "to" | "timeZone" | "since" | "until"> {}
 
 /** The filters for listing orders. */
 export interface OrderFilter extends Omit<Api["OrdersQuery"], NoFilter | OrderTable | "before"> {

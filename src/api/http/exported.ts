@@ -1,33 +1,25 @@
 /** Lets a route that lists a table page by page also export all of it, with `format=csv` or `format=jsonl`. */
 
 import { exportMediaTypes, type TableTextGenerator } from "./exports/export-table.ts";
+import { resolvePeriod } from "./period.ts";
 import { type AccessRule, allowOperators } from "./request/caller.ts";
 import { rejectRequest, respondProblem } from "./request/http-context.ts";
 import { malformed, type Problem } from "./request/problem.ts";
 import { type Route, replySchemasByMediaType } from "./route.ts";
-import { oneOfWords, queryTime, timeZone } from "./schemas/fields.ts";
+import { oneOfWords } from "./schemas/fields.ts";
 import type { Entries, ValuesOf } from "./schemas/reader.ts";
 import { string } from "./schemas/replies.ts";
 import { createQueryParser, parameter, queryBoolean } from "./schemas/url.ts";
 
 const formatParameter = parameter(
-  "Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only `since` and `until`. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.",
+  "Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.",
   oneOfWords("csv", "jsonl"),
 );
-
-export const periodParameters = {
-  since: parameter("Only what happened at this time or later.", queryTime),
-  until: parameter("Only what happened before this time.", queryTime),
-};
 
 export const csvStyleParameters = {
   decimal: parameter(
     "With `format=csv`: `comma` writes amounts with a decimal comma, and semicolons between the cells.",
     oneOfWords("comma", "point"),
-  ),
-  timeZone: parameter(
-    "With `format=csv`: the IANA name of the zone in which times are written, such as Europe/Berlin; by default UTC.",
-    timeZone,
   ),
   raw: parameter(
     "If true, the CSV export has texts as they were typed. Otherwise, Bazaar puts an apostrophe before a leading `=`, `+`, `-` or `@`, so that spreadsheets do not run a buyer's text as a formula. Never open a raw export in a spreadsheet.",
@@ -59,9 +51,12 @@ export function withExport<Part, const Query extends Entries>(
       const options = isExport ? readQuery(text) : checkListQuery(text);
       if ("status" in options) return rejectRequest(http, options);
       if (!isExport) return list.serve(http, segment, text, context, part);
-      if (options.value.format !== "csv" && options.value.timeZone !== undefined)
+      const { format, timeZone, from, to } = options.value;
+      if (format !== "csv" && timeZone !== undefined && (from ?? to) === undefined)
         return rejectRequest(http, malformed("JSON has its times in UTC; use timeZone with format=csv"));
-      const values = options.value as Parameters<typeof table>[2];
+      const period = resolvePeriod(options.value);
+      if ("status" in period) return rejectRequest(http, period);
+      const values = period.value as Parameters<typeof table>[2];
       const lacking = http.caller.lacks(typeof allow === "function" ? allow(values) : allow);
       if (lacking !== undefined) return respondProblem(http, lacking);
       const refused = refusal?.(values);

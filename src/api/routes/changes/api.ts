@@ -1,7 +1,8 @@
 /** The HTTP routes of the change feed, and of an order's history. */
 
-import { csvStyleParameters, periodParameters, withExport } from "../../http/exported.ts";
+import { csvStyleParameters, withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { periodParameters } from "../../http/period.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import { route } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";

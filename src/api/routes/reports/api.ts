@@ -81,7 +81,7 @@ export const api = featureApi({
   routes: [
     route("GET /reports/sales", {
       summary:
-        "Get the revenue, orders and units for each day or hour of a period, and the ten items with the most revenue. The report counts orders of type `buy`. If Monday's order is returned or cancelled on Friday, Monday's revenue falls. The report shows payments and refunds separately from revenue: that order's payment still counts for Monday, and its refund for Friday.",
+        "Get the revenue, orders and units for each day or hour of a period, which begins and ends today by default, and the ten items with the most revenue. The report counts orders of type `buy`. If Monday's order is returned or cancelled on Friday, Monday's revenue falls. The report shows payments and refunds separately from revenue: that order's payment still counts for Monday, and its refund for Friday.",
       allow: allowOperators("read"),
       query: reportQuery,
       reply: data(namedSchema("SalesReport", salesReportSchema)),

@@ -3,11 +3,13 @@
 import { movementKinds } from "../../../market/money/cash-movements.ts";
 import { bookedMethods } from "../../../market/tables/order-events.ts";
 import { respondCollectedPage, type SearchStep } from "../../http/collected-page.ts";
-import { csvStyleParameters, periodParameters, withExport } from "../../http/exported.ts";
+import { csvStyleParameters, withExport } from "../../http/exported.ts";
 import { type Cell, type CsvStyle, csvLineFormatter } from "../../http/exports/csv-table.ts";
 import type { TableTextGenerator } from "../../http/exports/export-table.ts";
 import type { Period, TableReads } from "../../http/exports/table-reads.ts";
+import { periodParameters, resolvePeriod } from "../../http/period.ts";
 import { allowOperators } from "../../http/request/caller.ts";
+import { rejectRequest } from "../../http/request/http-context.ts";
 import { route } from "../../http/route.ts";
 import { actorReply } from "../../http/schemas/actor-reply.ts";
 import { describe } from "../../http/schemas/reader.ts";
@@ -120,8 +122,13 @@ export const cashBookRoute = withExport(
     allow: allowOperators("read"),
     query: listQuery,
     reply: page(rowReply),
-    handle: (call) =>
-      respondCollectedPage(call, "after", (reads) => searchCashBook(reads, call.query, call.query.after)),
+    handle(call) {
+      const period = resolvePeriod(call.query);
+      if ("status" in period) return rejectRequest(call.http, period);
+      return respondCollectedPage(call, "after", (reads) =>
+        searchCashBook(reads, period.value, call.query.after),
+      );
+    },
   }),
   { ...periodParameters, ...csvStyleParameters },
   exportCashBook,

@@ -17,7 +17,7 @@ export const orderExportParameters = {
   ...orderConditions,
   ...csvStyleParameters,
   payments: parameter(
-    "If true, the CSV export has a row for each payment and refund, with discounts, shipping and tax. `since` and `until` then apply to the time of each row. Money that staff pay out later is a further `refund` row, whose `amount` is 0.",
+    "If true, the CSV export has a row for each payment and refund, with discounts, shipping and tax. The period then applies to the time of each row. Money that staff pay out later is a further `refund` row, whose `amount` is 0.",
     queryBoolean,
   ),
   breakdown: parameter(

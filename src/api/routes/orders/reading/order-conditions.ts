@@ -1,7 +1,7 @@
 /** The parameters that select orders, in lists and exports. */
 import { fulfillmentStates } from "../../../../market/changes/order-units.ts";
-import { periodParameters } from "../../../http/exported.ts";
 import type { OrderSelection } from "../../../http/exports/table-reads.ts";
+import { periodParameters } from "../../../http/period.ts";
 import { malformed, type Problem } from "../../../http/request/problem.ts";
 import { oneOfWords, searchText, text } from "../../../http/schemas/fields.ts";
 import { field, mustBe, type ValuesOf } from "../../../http/schemas/reader.ts";
@@ -56,7 +56,8 @@ export const orderConditions = {
   ),
 };
 
-export type OrderConditions = ValuesOf<typeof orderConditions>;
+/** The conditions after `resolvePeriod`. */
+export type OrderConditions = Omit<ValuesOf<typeof orderConditions>, "from" | "to" | "timeZone">;
 
 export function toOrderSelection(conditions: OrderConditions): OrderSelection {
   const {

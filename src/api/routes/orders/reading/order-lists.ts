@@ -13,6 +13,7 @@ import type { Freshness } from "../../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../../protocol/request-deadlines.ts";
 import { orderNumberMayBeReused } from "../../../../protocol/restoration.ts";
 import { cursorOfEmptyPage, respondPage } from "../../../http/pages/next-link.ts";
+import { resolvePeriod } from "../../../http/period.ts";
 import { ConcurrencyLimiter } from "../../../http/reads/concurrency-limiter.ts";
 import type { Consistency } from "../../../http/reads/consistency.ts";
 import { tryReadOrder } from "../../../http/reads/decoding.ts";
@@ -79,7 +80,15 @@ export class OrderLists {
   }
 
   list({ http, query, consistency }: Call<undefined, ValuesOf<typeof orderFilters>>): void {
-    const { limit = requestLimits.pageDefault, consistency: _, atLeast, ...conditions } = query;
+    const period = resolvePeriod(query);
+    if ("status" in period) return rejectRequest(http, period);
+    const {
+      limit = requestLimits.pageDefault,
+      consistency: _,
+      atLeast,
+      timeZone,
+      ...conditions
+    } = period.value;
     const buyer = http.caller.actor?.buyer;
     // A caller with the `checkout` scope may look up orders by customer or reference. Listing all orders needs the
     // `read` scope. The `uses` filter also needs the `read` scope, because it can reveal hidden items.
