@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { testSeed } from "../../../../scripts/test-seed.ts";
 import { idempotencyKeyId } from "../../../app/fixture.test-support.ts";
-import { decodeReply, encodeCommand } from "../../../app/schema.ts";
+import { decodeCommand, decodeReply, encodeCommand } from "../../../app/schema.ts";
 import type { ItemEdit } from "../../../features/items/edit-fields.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
@@ -36,7 +36,9 @@ for (const [heading, field] of Object.entries(fields))
     // Each query and each command of the front-end is a point, before which the colleague may act.
     const [submit, rows] = [market.submit.bind(market), market.rows.bind(market)];
     let atPoint = (): void => {};
-    market.submit = (commands) => atPoint() ?? submit(commands);
+    // A timer sends acknowledgements, so counting them would skip a point now and then.
+    const isTimed = (command: Uint8Array): boolean => decodeCommand(command).kind === "acknowledge";
+    market.submit = (commands) => (commands.every(isTimed) ? undefined : atPoint()) ?? submit(commands);
     market.rows = (query, at) => atPoint() ?? rows(query, at);
 
     const columns = heading === "product" ? "column=product%3Dproduct&" : "";
