@@ -14,6 +14,7 @@ import {
   parseItems,
   parseLeader,
   parseOrder,
+  parseRefusal,
   parseSaleState,
 } from "./parse.ts";
 import { parseChanges } from "./parse-changes.ts";
@@ -21,7 +22,7 @@ import * as generated from "./parsers.generated.ts";
 import { dataOf, lookup, pageOf, result } from "./results.ts";
 import type { WaitingListEntryResult } from "./sale-types.ts";
 import type { FinalReply } from "./sender.ts";
-import type { ChangesPage, ItemResult } from "./types.ts";
+import type { ChangesPage, Hold, ItemResult, Refused } from "./types.ts";
 
 const listParser =
   <T>(what: string, parse: Parser<T>): Parser<T[]> =>
@@ -30,7 +31,13 @@ const listParser =
 
 export const changedItem = result("changed", "item", parseItem);
 export const placed = result("placed", "order", parseOrder);
-export const held = result("held", "hold", parseHold);
+/** A repeated request shows its hold as it is now. One that has ended reserves nothing, so nobody may be charged for it. */
+export function held({ data }: Fields): { readonly kind: "held"; readonly hold: Hold } | Refused {
+  const hold = parseHold(data);
+  if (hold.status === "active") return { kind: "held", hold };
+  const message = `The hold ${hold.id}, which this idempotency key made or changed, is ${hold.status} by now.`;
+  return parseRefusal({ reason: `hold-${hold.status}`, message, order: hold.order }, 409);
+}
 export const changedWebhook = result("changed", "webhook", generated.parseWebhook);
 export const webhookWithSecret = result("changed", "webhook", (data) => ({
   ...generated.parseWebhook(data),

@@ -34,6 +34,18 @@ test("`settlePayment` can be called with a hold's own fields without a type cast
   await assert.rejects(client.settlePayment(hold.id, { reference: "pay-1", totalMinor: 900 }), TypeError);
 });
 
+test("a repeated `hold` whose hold has ended is a refusal, so that nobody is charged for it", async (t) => {
+  const hold = { ...order, id: "h", version: 1, at: "", expiresAt: "" };
+  const answers = [
+    okAnswer({ ...hold, status: "expired" }),
+    okAnswer({ ...hold, status: "confirmed", order: 7 }),
+  ];
+  const { client } = await startScriptedClient(t, answers);
+  const reserve = () => client.hold({ name: "Tea", quantity: 1 }, "basket-1");
+  assert.partialDeepStrictEqual(await reserve(), { kind: "refused", reason: "hold-expired" });
+  assert.partialDeepStrictEqual(await reserve(), { kind: "refused", reason: "hold-confirmed", order: 7 });
+});
+
 test("`settlePayment` reports success even if the service has normalised the payment reference to Unicode NFC", async (t) => {
   const { client } = await startScriptedClient(t, [okAnswer({ ...order, reference: "caf\u00e9" })]);
   assert.equal((await client.settlePayment("h", { ...payment, reference: "cafe\u0301" })).outcome, "ordered");

@@ -105,6 +105,8 @@ export const purchaseCases: Cases = {
     await a.refused(/no such hold/, { customer: undefined, hold: unknownId });
     await a.retry({ hold: (await a.ok("POST /holds", a.units(1))).id });
   },
+  "hold-not-found on ^POST /holds$":
+    "Needs a repeated request for a hold that ended under rules before version 8.",
   "hold-not-found": wrongParameter(unknownId, /no such hold/),
   "hold-expired": async (a) => {
     await holdOf(a);

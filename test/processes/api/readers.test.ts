@@ -185,13 +185,18 @@ test(`random writes of every kind do not break retries, \`log show\`, the consol
     for (const { change, first } of sent) {
       const again = await send(change);
       const what = JSON.stringify(change);
-      assert.deepEqual([again.status, JSON.parse(again.body)], [first.status, expected(first.body)], what);
+      const { id, expiresAt } = JSON.parse(first.body).data ?? {};
+      const isHold = change.path.startsWith("/holds") && expiresAt !== undefined;
+      const current = isHold ? await send({ path: `/holds/${id}`, method: "GET" }) : undefined;
+      const body = current === undefined ? expected(first.body) : JSON.parse(current.body);
+      assert.deepEqual([again.status, JSON.parse(again.body)], [first.status, body], what);
       assert.equal(again.headers.get("bazaar-position"), first.headers.get("bazaar-position"), what);
     }
   };
 
-  await t.test("each retried write gets its original reply, even after all later writes", () =>
-    assertRepeated(JSON.parse),
+  await t.test(
+    "each retried write gets its original reply, or its current hold, even after all later writes",
+    () => assertRepeated(JSON.parse),
   );
 
   await t.test(
