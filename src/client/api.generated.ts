@@ -1179,7 +1179,7 @@ export interface components {
             readonly products?: readonly string[];
             /**
              * Format: date-time
-             * @description When the sale opens; by default now. Buyers who join the queue earlier get random places.
+             * @description When the sale opens; by default now. It may lie at most ten minutes in the past. Buyers who join the queue earlier get random places.
              */
             readonly opensAt?: string;
             /** @description Whether your server may admit chosen customers without queueing. */
@@ -3081,6 +3081,8 @@ export interface components {
         readonly WaitingListQuery: {
             /** @description Only the entries for this item. */
             readonly name?: string;
+            /** @description Only the entries for the item with this sku. It is an alternative to `name`. */
+            readonly sku?: string;
             /** @description Only the entries of this customer. */
             readonly customer?: string;
             /** @description The maximum number of results; by default 100. */

@@ -262,6 +262,11 @@ export const purchaseCases: Cases = {
     await recreateSale(a, { unitsPerBuyer: 1 });
     await a.retry();
   },
+  "opening-passed": corrected(
+    () => ({ opensAt: "2020-01-01T00:00:00Z" }),
+    /leave it out to open the sale now/,
+    () => ({ opensAt: undefined }),
+  ),
   "sale-exists": unblocked((a) => a.addSale(), /sale "(.+)" already.*end it/, endSale),
   "sale-overlaps": unblocked((a) => a.addSale({ name: a.unused }), /the sale "(.+)". End that sale/, endSale),
   "too-many-sales": {

@@ -123,6 +123,18 @@ export const stockCases: Cases = {
       () => ({ availableFrom: null }),
     ),
   ),
+  "options-taken on stocks/import": async (a) => {
+    const file = (size: string) =>
+      `name,price,product,options\n${a.name},1,${a.name},size=S\nBoarCo,1,${a.name},size=${size}\n`;
+    await a.refused(/Give one of them other options/, file("S"));
+    await a.retry(file("M"));
+  },
+  "options-taken": async (a) => {
+    const variant = (size: string) => ({ product: a.name, options: { size } });
+    await a.ok("POST /stocks", { name: `${a.name} S`, priceMinor: 1, quantity: 1, ...variant("S") });
+    await a.refused(/Give one of them other options/, variant("S"));
+    await a.retry({ ...(a.body as object), ...variant("M") });
+  },
   "not-a-variant": async (a) => {
     await a.editItem({ product: null });
     const options = { size: "42" };

@@ -19,6 +19,7 @@ import { putRow, removeRows, type Transaction } from "../../market/state/transac
 import { journalSince } from "../../market/versions.ts";
 import { addLocation } from "../items/add-location.ts";
 import { addItem, applyEdit, checkItemEdit, checkNewItem } from "../items/rules.ts";
+import { checkVariantOptions, optionsTaken } from "../items/variant-options.ts";
 import {
   deliveriesTable,
   type deliveryNameTaken,
@@ -74,6 +75,7 @@ export const importReply = reply({
 /** The refusals of import commands. If the import in progress is itself refused, it is also discarded. */
 export const importRefusals = [
   ...rowRefusals,
+  optionsTaken,
   /** The import was discarded while it was being uploaded, because a chunk came too late or was refused. */
   refusal("import-dropped", 31, {}),
 ] as const;
@@ -171,6 +173,10 @@ export function commitImport(
     ] as const;
   });
   let refused = delivery && checkDelivery(market, delivery);
+  refused ??= checkVariantOptions(
+    market,
+    tableIndexOf(market, stagedPartsTable).links.flatMap(({ edits }) => edits),
+  );
   let characters = 0;
   for (const [item, edit] of removals) {
     characters += locationAndComponentCharacters(market, item);

@@ -14,6 +14,7 @@ import { itemId } from "../../lib/units.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import { ItemSearch } from "../../market/items/item-search.ts";
 import type { RequestId } from "../../market/values/request-id.ts";
+import { safeDefaultsSince } from "../../market/versions.ts";
 
 type Change = Omit<CommandOf<"change-item">, "kind" | "id" | "item">;
 
@@ -95,4 +96,20 @@ test("repeating `change-item` with its idempotency key returns the original repl
   assert.deepEqual(again.kind === "replayed" && again.answer.outcome, { kind: "reply", reply: first });
   assert.equal(shop.runOne(changeItemCommand(idempotencyKeyId(1), { delta: 6 })).kind, "key-reused");
   assert.equal(findItem(shop.market, { kind: "name", name: "Lamp" })?.quantity, 20);
+});
+
+test("variants that got the same options under older rules can still be edited", () => {
+  const shop = openShop(goods, safeDefaultsSince);
+  const product = { name: "Tee", options: [{ name: "size", value: "M" }] };
+  let sequence = 0;
+  const join = (id: number) =>
+    shop.runOne({
+      kind: "edit-item",
+      id: requestIdInSession(sequence++),
+      item: { kind: "id", id: itemId(id) },
+      product,
+    }).kind;
+  assert.deepEqual([1, 2].map(join), ["item-changed", "item-changed"]);
+  shop.runOne({ kind: "adopt-rules", version: safeDefaultsSince + 1 });
+  assert.deepEqual([1, 3].map(join), ["item-changed", "refused"]);
 });

@@ -36,6 +36,7 @@ import {
   stockChanged,
 } from "./changes.ts";
 import { editFields, type ItemEdit, linkFields } from "./edit-fields.ts";
+import { linkEditForNewItem } from "./link-edit.ts";
 import {
   addItem,
   addRestocksToWriteSet,
@@ -46,6 +47,7 @@ import {
 } from "./rules.ts";
 import { checkSalePeriod, periodReversed } from "./sale-period.ts";
 import { skipItems } from "./skip-items.ts";
+import { checkVariantOptions, optionsTaken } from "./variant-options.ts";
 
 const commandDefaults = { from: "client", loads: loadsNothing, work: singleItemWork } as const;
 
@@ -61,10 +63,11 @@ const addCommand = command({
     writeSet.forecast.additions++;
   },
   replies: [itemAddedReply],
-  refusals: additionRefusals,
+  refusals: [...additionRefusals, optionsTaken],
   changes: [itemAdded],
   decide: (transaction, { item }) =>
     checkNewItem(transaction.market, item) ??
+    checkVariantOptions(transaction.market, [linkEditForNewItem(item)]) ??
     ({ kind: "item-added", item: addItem(transaction, item) } as const),
   describe: ({ item }) => `add item ${item.name}`,
 });
@@ -118,7 +121,10 @@ function decideEdit(transaction: Transaction, request: EditRequest) {
     ...others,
     ...(location === defaultLocation ? { delta } : { stocks: [{ location, delta }] }),
   };
-  const refused = checkItemEdit(market, item, edit) ?? checkSalePeriod(market, item.terms, request.terms);
+  const refused =
+    checkItemEdit(market, item, edit) ??
+    checkSalePeriod(market, item.terms, request.terms) ??
+    checkVariantOptions(market, [{ ...others, item: item.id }]);
   if (refused !== undefined) return refused;
   beforeEdit?.();
   const isCount = count !== undefined && market.rules.version >= integritySince;
@@ -153,7 +159,7 @@ function describeEdit({
 const editCommandDefaults = {
   ...commandDefaults,
   replies: [itemChangedReply],
-  refusals: [...editRefusals, stockChanged, periodReversed],
+  refusals: [...editRefusals, stockChanged, periodReversed, optionsTaken],
   changes: [itemChanged],
 } as const;
 

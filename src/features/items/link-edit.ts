@@ -35,6 +35,6 @@ export const changesLinks = ({ product, uses }: Pick<ItemEdit, "product" | "uses
 
 export const linkEditForNewItem = ({ name, product, uses }: ItemDefinition): LinkEdit => ({
   item: name,
-  ...(product && { product: { name: product.name } }),
+  ...(product && { product: { name: product.name, options: product.options ?? [] } }),
   ...(uses && { uses }),
 });

@@ -27,7 +27,7 @@ import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
 import { unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
-import { correctionsSince, integritySince, salesSince } from "../../market/versions.ts";
+import { correctionsSince, integritySince, recordedFactsSince, salesSince } from "../../market/versions.ts";
 import { extraTickPerHold } from "../holds/tables.ts";
 import { itemDefaultsOf } from "../items/item-defaults.ts";
 import { unknownProduct } from "../items/products.ts";
@@ -75,10 +75,11 @@ function storeSale(transaction: Transaction, sale: SaleRow): ReturnType<typeof b
 }
 
 /**
- * If a new sale's opening time is further in the past than this, the current time is used instead. A buyer's place in
- * the queue encodes the time since the opening, and has room for only about a year.
+ * How far a new sale's opening time may lie in the past. A time that is a few minutes old means "now". An older one is
+ * a wrong date or time zone, and is `refused`, because an opening cannot be undone. Rules before version 17 only
+ * `replaced` a time with the current one, because a buyer's place encodes the time since the opening in few bits.
  */
-const openingAgeMsMax = 24 * 3_600_000;
+const openingAgeMsMax = { refused: 10 * 60_000, replaced: 24 * 3_600_000 } as const;
 
 /**
  * Finds a running sale that shares an item with `items`. Sales must not overlap, because a request can carry the
@@ -130,6 +131,8 @@ const createCommand = command({
     const { byName } = tableIndexOf(market, salesTable);
     if (byName.has(foldName(name))) return { reason: "sale-exists", sale: name } as const;
     if (byName.size >= saleLimits.running) return { reason: "too-many-sales" } as const;
+    const isLate = (request.opensAt ?? market.time) < market.time - openingAgeMsMax.refused;
+    if (isLate && market.rules.version >= recordedFactsSince) return { reason: "opening-passed" } as const;
     const found = new Set<Item>();
     for (const given of request.items) {
       const item = resolveItem(market, { kind: "name", name: given });
@@ -165,7 +168,7 @@ const createCommand = command({
         ...(request.presale && { issued: 0 }),
         ...(units && { unitsPerBuyer: units }),
         ...(request.pacing && { pacing: request.pacing }),
-        opensAt: opensAt < market.time - openingAgeMsMax ? market.time : opensAt,
+        opensAt: opensAt < market.time - openingAgeMsMax.replaced ? market.time : opensAt,
       },
       ...{
         admissionSeconds,

@@ -66,6 +66,7 @@ export const saleCreationRefusals = [
     ({ sale, name }) => `${name} is in ${sale}`,
   ),
   refusal("too-many-sales", 103, {}),
+  refusal("opening-passed", 118, {}),
 ] as const;
 
 export const saleChangeRefusals = [

@@ -123,6 +123,14 @@ export const itemRefusals = {
     message: ({ name }) =>
       `${quote(name)} is not a variant, so it cannot have options. Name its product too.`,
   },
+  "options-taken": {
+    status: 409,
+    meaning:
+      "The item `name` would have the same `options` as `other`, which is a variant of the same product.",
+    facts: { name: string, other: string },
+    message: ({ name, other }) =>
+      `${quote(name)} would have the same options as the variant ${quote(other)}, so buyers could not tell them apart. Give one of them other options.`,
+  },
   "uses-nested": {
     status: 409,
     meaning: "A bundle cannot be a part of another bundle.",

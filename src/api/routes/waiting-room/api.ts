@@ -394,6 +394,12 @@ export const api = featureApi({
       message: ({ sale }) =>
         `There is a sale ${quote(sale)} already. Choose another name, or end it. ${endingWarning}`,
     },
+    "opening-passed": {
+      status: 422,
+      meaning: "A new sale's `opensAt` lies more than ten minutes in the past.",
+      message:
+        "The opening time is in the past. Check its date and time zone, or leave it out to open the sale now.",
+    },
     "sale-overlaps": {
       status: 409,
       meaning: "One of the new sale's items already belongs to a running sale.",

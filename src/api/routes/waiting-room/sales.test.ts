@@ -233,12 +233,10 @@ describe("sales with a waiting room", { concurrency: true }, () => {
     await ok("POST /sales", { name: "gifts", items: ["Gift"] });
     await refused("sale-overlaps", "POST /sales", { name: "drop", products: ["Shoe"] });
     await ok("POST /sales/gifts/end");
-    const again = await ok("POST /sales", {
-      name: "drop",
-      products: ["Shoe"],
-      opensAt: "2020-01-01T00:00:00Z",
-    });
-    assert.equal(again.opensAt, "2026-01-01T00:00:00.000Z");
+    const again = { name: "drop", products: ["Shoe"] };
+    for (const opensAt of ["2020-01-01T00:00:00Z", "2025-12-31T23:49:00Z"])
+      await refused("opening-passed", "POST /sales", { ...again, opensAt });
+    await ok("POST /sales", { ...again, opensAt: "2025-12-31T23:51:00Z" });
     assert.equal((await ok("POST /sales/drop/queue", { customer: "ann" })).sale, "open");
     const { data, next } = await send("GET /sales?limit=1");
     const [, second] = await ok(`GET /sales?after=${next}`);

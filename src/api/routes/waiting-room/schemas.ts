@@ -51,7 +51,7 @@ const saleFields = object("a sale", {
   ),
   opensAt: optional(
     describe(
-      "When the sale opens; by default now. Buyers who join the queue earlier get random places.",
+      "When the sale opens; by default now. It may lie at most ten minutes in the past. Buyers who join the queue earlier get random places.",
       time,
     ),
   ),
