@@ -57,6 +57,20 @@ const fieldLabels: Readonly<Record<string, string>> = {
   ...Object.fromEntries(Object.entries(termLabels).map(([name, { label }]) => [name, `“${label}”`])),
 };
 
+const editedFieldLabels: Readonly<Record<string, string>> = {
+  ...fieldLabels,
+  uses: "The list of used items",
+  options: "The list of options",
+  opensAt: "The opening time",
+  kind: "The kind of access",
+  hideSalesFigures: "The choice to hide sales figures",
+  url: "The address",
+};
+
+/** `fields` are the API's names of the edited fields that a colleague has changed too. */
+export const overwriteMessage = (fields: readonly string[]): string =>
+  `${fields.map((name) => `${editedFieldLabels[name] ?? `The ${name}`} has changed since you opened this dialog.`).join(" ")} Nothing was saved. Close the dialog to see what it is now.`;
+
 /** Words a number that is out of its range. `field` is a path such as `lines[0].quantity`. */
 function rangeText({ field, minimum = 0, maximum = 0 }: Facts, money: Money | undefined): string | undefined {
   const name = field?.split(".").at(-1);

@@ -83,9 +83,17 @@ function CashBookTables(props: { readonly rows: readonly Row[]; readonly isWhole
         empty={isWhole ? "None was entered on these days." : "This page has none."}
         keyOf={({ position }) => position}
         columns={[
-          ["Entered", ({ at }) => formatDateTime(at)],
-          ["Order", ({ order }) => orderLink(order), "unbroken"],
-          ["Customer", ({ customer }) => customer ?? "–"],
+          [
+            "Entered",
+            ({ at, order, customer }) => [
+              formatDateTime(at),
+              <small class="on-phone">
+                {orderLink(order)} {customer}
+              </small>,
+            ],
+          ],
+          ["Order", ({ order }) => orderLink(order), "unbroken extra"],
+          ["Customer", ({ customer }) => customer ?? "–", "wraps extra"],
           ...own,
           ["By", ({ by }) => actorText(by), "wraps extra"],
         ]}

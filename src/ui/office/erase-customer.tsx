@@ -6,7 +6,7 @@ import type { JSX } from "preact";
 import { plural } from "../shared/format.ts";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
-import { type Api, type Reply, SavedEarlierError, useApiList, useOffice, withQuery } from "./office.ts";
+import { type Api, useApiList, useOffice, withQuery } from "./office.ts";
 import { WhenLoaded } from "./pieces.tsx";
 import { UnsettledWarning } from "./unsettled.tsx";
 
@@ -66,11 +66,6 @@ const ForceField = (): JSX.Element => (
 export function EraseCustomer({ order }: { readonly order: Api["Order"] }): JSX.Element {
   const { customer, number, fulfillment = "fulfilled" } = order;
   const { request } = useOffice();
-  // A retry begins with the first step again, whichever step has lost its reply.
-  const forget = (body: object): Promise<Reply<{ orders: number; next?: string }>> =>
-    request<{ orders: number; next?: string }>("POST", "customers/forget", body).catch((error: unknown) =>
-      error instanceof SavedEarlierError ? forget(body) : Promise.reject(error),
-    );
   const erase = async (values: FormValues): Promise<string> => {
     const others = Object.keys(values).filter((name) => name.startsWith(alsoPrefix) && values[name]);
     // The page's own customer goes last, because after a refusal the dialog must still be there to try again.
@@ -82,11 +77,12 @@ export function EraseCustomer({ order }: { readonly order: Api["Order"] }): JSX.
     for (const subject of subjects) {
       let after: string | undefined;
       do {
-        const { data } = await forget({ ...subject, after, force: Boolean(values.force) });
+        const body = { ...subject, after, force: Boolean(values.force) };
+        const { data } = await request<{ orders: number; next?: string }>("POST", "customers/forget", body);
         [orders, after] = [orders + data.orders, data.next];
       } while (after !== undefined);
     }
-    return `${customer === undefined ? "Personal data" : "The customer"} is erased from ${plural(orders, "order")}.`;
+    return `${customer === undefined ? "Personal data" : "The customer"} is erased${orders > 0 ? ` from ${plural(orders, "order")}` : ""}.`;
   };
   if (customer === undefined)
     return (

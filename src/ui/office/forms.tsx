@@ -5,9 +5,18 @@
 import type { ComponentChildren, JSX, TargetedEvent } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { userFacingErrorMessage } from "../model/error-message.ts";
+import { EarlierWriteNotice } from "./earlier-write.tsx";
 import { type FormValues, readFormValues } from "./form-values.ts";
-import { ItemPicker } from "./item-picker.tsx";
-import { type Api, isRefusal, RequestRefusedError, useOffice, withQuery } from "./office.ts";
+import { ItemPicker, itemNameFor } from "./item-picker.tsx";
+import {
+  type Api,
+  type EarlierWrite,
+  EarlierWriteError,
+  isRefusal,
+  RequestRefusedError,
+  useOffice,
+  withQuery,
+} from "./office.ts";
 
 export interface FieldProps {
   readonly label: string;
@@ -88,15 +97,17 @@ export function FilterForm(props: {
   readonly submit?: string;
 }): JSX.Element {
   const { path, fields, submit = "Search" } = props;
-  const { go, query, done } = useOffice();
-  const onSubmit = (event: TargetedEvent<HTMLFormElement>): void => {
+  const { go, query, done, request } = useOffice();
+  const onSubmit = async (event: TargetedEvent<HTMLFormElement>): Promise<void> => {
     event.preventDefault();
-    go(withQuery(path, readFormValues(event.currentTarget)));
+    const values = { ...readFormValues(event.currentTarget) };
+    for (const name of itemFilterNames) values[name] &&= await itemNameFor(request, values[name]);
+    go(withQuery(path, values));
     // The same filters must show what is current too.
     done("");
   };
   return (
-    <form class="filters" key={`${query}`} onSubmit={onSubmit}>
+    <form class="filters" key={`${query}`} onSubmit={(event) => void onSubmit(event)}>
       {fields.map((field) => {
         const Control = itemFilterNames.includes(field.name) ? ItemPicker : Field;
         return <Control key={field.name} value={query.get(field.name)} {...field} />;
@@ -142,8 +153,15 @@ type DialogProps = DialogAction & {
   readonly isQuiet?: boolean;
   /** Describes the effect of submitting the current values. The text updates as the user types. */
   preview?(values: FormValues): string;
+  /**
+   * Required if these values may take several writes. It says how to complete them after an interruption.
+   * A retry in the same dialog must resume with the write that failed.
+   */
+  rest?(values: FormValues): string | undefined;
   readonly children?: ComponentChildren;
 };
+
+export const repeatForRest = (): string => "Repeat it for what is left.";
 
 /** A button that opens a dialog before it acts. The dialog keeps the data that it opened with, even if the screen reloads. */
 export function DialogButton(props: DialogProps): JSX.Element {
@@ -181,7 +199,7 @@ function insistenceFor({ details }: RequestRefusedError, isAdmin: boolean): Fiel
 
 function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   const { label, title = label, submit = label, kind, preview, children, closed } = props;
-  const { done, beginAttempt, money, may } = useOffice();
+  const { done, attempt, money, may } = useOffice();
   const dialog = useRef<HTMLDialogElement>(null);
   const before = useRef<FormValues>({});
   const [isBusy, setBusy] = useState(false);
@@ -189,22 +207,22 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   const [insistence, setInsistence] = useState<FieldProps>();
   const [effect, setEffect] = useState("");
   const [review, setReview] = useState<PreparedChange>();
-  /** The reviews that may have been saved, by the form's values. Reviewing those again could make a second request. */
+  const [earlier, setEarlier] = useState<EarlierWrite>();
+  const [dialogId] = useState(() => crypto.randomUUID());
+  /** The reviews that may have been saved, by the form's values. Reviewing those again could make another request. */
   const sent = useRef(new Map<string, PreparedChange>()).current;
-  /** Whether a write has lost its reply. Closing forgets the key of all but a new order, so staff are warned. */
-  const isInDoubt = useRef(false);
+  const hasFailed = useRef(false);
   const summary = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
-    if (review) summary.current?.scrollIntoView();
-  }, [review]);
+    if (review ?? earlier) summary.current?.scrollIntoView();
+  }, [review, earlier]);
   useLayoutEffect(() => {
     const form = dialog.current?.querySelector("form");
     if (form) before.current = readFormValues(form);
     dialog.current?.showModal();
-    return beginAttempt();
   }, []);
   const finish = (message: string): void => {
-    isInDoubt.current = false;
+    hasFailed.current = false;
     dialog.current?.close();
     done(message);
   };
@@ -222,15 +240,17 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
     const edited = Object.entries(values).filter(([name, value]) => value !== before.current[name]);
     setBusy(true);
     setFailure("");
+    setEarlier(undefined);
     try {
-      if ("run" in props) finish(await props.run(values, Object.fromEntries(edited)));
-      else if (review) finish(await review.run());
-      else {
+      await attempt({ id: dialogId + key, name: `“${title}”`, rest: props.rest?.(values) }, async () => {
+        if ("run" in props) return finish(await props.run(values, Object.fromEntries(edited)));
+        if (review) return finish(await review.run());
         const made = sent.get(key) ?? (await props.review(values));
         // Show the summary only if the user has not edited the form while the summary was being computed.
         if (JSON.stringify(readFormValues(form)) === key) setReview(made);
-      }
+      });
     } catch (error) {
+      hasFailed.current = true;
       // Discard the prepared change only after a 409 conflict. After an unknown outcome, a retry must send the same
       // request.
       if (error instanceof RequestRefusedError && error.details.code === 409) {
@@ -239,14 +259,14 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
       }
       if (error instanceof RequestRefusedError)
         setInsistence(insistenceFor(error, may("admin")) ?? insistence);
-      isInDoubt.current ||= isRefusal(error, "outcome-unknown");
       const isOutdated = isRefusal(error, "order-changed");
       const advice = isOutdated ? " This was not saved. Close the dialog to see the order as it is now." : "";
       const message =
         error instanceof RequestRefusedError
           ? userFacingErrorMessage(error.details, money)
           : (error as Error).message;
-      setFailure(message + advice);
+      if (error instanceof EarlierWriteError) setEarlier(error.earlier);
+      else setFailure(message + advice);
     }
     setBusy(false);
   };
@@ -254,8 +274,7 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   const onCancel = (event: Event): void => void (isBusy && event.preventDefault());
   const onClose = (): void => {
     // A failed request may still have taken effect, so the screen is reloaded.
-    if (isInDoubt.current) done(`“${label}” may have been saved. Check that before you enter it again.`);
-    else if (failure) done("");
+    if (hasFailed.current) done("");
     closed();
   };
   return (
@@ -270,6 +289,9 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
         <div ref={summary} aria-live="polite">
           {review?.summary}
         </div>
+        {earlier && (
+          <EarlierWriteNotice earlier={earlier} isInDialog dismissed={() => setEarlier(undefined)} />
+        )}
         {failure && (
           <p class="failure" role="alert">
             {failure}

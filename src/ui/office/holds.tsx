@@ -5,7 +5,7 @@ import { formatInteger, plural } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
 import { type FormValues, noteFromForm, restockFromForm } from "./form-values.ts";
-import { DialogButton, FilterForm, NoteField, WriteOffField } from "./forms.tsx";
+import { DialogButton, FilterForm, NoteField, repeatForRest, WriteOffField } from "./forms.tsx";
 import { type Api, useApiList, useOffice, withQuery } from "./office.ts";
 import { orderLinesSummary } from "./order-list.tsx";
 import { customerLink, DataTable, Heading, WhenLoaded } from "./pieces.tsx";
@@ -42,9 +42,18 @@ function holdTotalsByCustomer(holds: readonly Hold[]): readonly CustomerHoldTota
 function ReleaseHoldsDialog(props: {
   readonly label: string;
   readonly title: string;
-  readonly filter: object;
+  readonly filter:
+    | Readonly<{ ids: readonly [string] }>
+    | Readonly<Record<"customer" | "name", string | undefined>>;
 }): JSX.Element {
   const { request } = useOffice();
+  const whyEnded = async (): Promise<string> => {
+    if (!("ids" in props.filter)) return "These holds have been paid or released, or have expired.";
+    const { order, status } = (await request<Hold>("GET", `holds/${props.filter.ids[0]}`)).data;
+    return order === undefined
+      ? `The hold is ${status} already.`
+      : `The buyer has paid meanwhile, so the hold has become order #${order}. To get its units back, cancel that order.`;
+  };
   const run = async (values: FormValues): Promise<string> => {
     let all = 0;
     for (let isLast = false; !isLast;) {
@@ -53,10 +62,16 @@ function ReleaseHoldsDialog(props: {
       all += data.released;
       isLast = data.remaining === 0 || data.released === 0;
     }
+    if (all === 0) throw new Error(`Nothing was released. ${await whyEnded()}`);
     return `${plural(all, "hold")} released${values.writeOff ? " and written off" : ""}.`;
   };
   return (
-    <DialogButton {...props} submit="Release" run={run}>
+    <DialogButton
+      {...props}
+      submit="Release"
+      run={run}
+      {...(!("ids" in props.filter) && { rest: repeatForRest })}
+    >
       <p>The units can be bought by others at once. A buyer who is paying now may lose them.</p>
       {"ids" in props.filter && <WriteOffField />}
       <NoteField />

@@ -24,8 +24,6 @@ export function itemChangeBody(edited: FormValues, decimals: number): object {
     if (kind === "time") return [name, new Date(text).toISOString()];
     return [name, name === "quantity" || kind === "count" ? Number(text) : text];
   };
-  if (Object.keys(edited).length === 0)
-    throw new Error("There is nothing to save, because no field was changed.");
   // The market checks this too, but its message has the API's field names, and times in UTC.
   if (edited.availableFrom && edited.availableUntil && edited.availableFrom > edited.availableUntil)
     throw new Error("The sale would end before it begins. Swap or correct its two times.");

@@ -1,6 +1,7 @@
 /** Lists all items, or the variants of one product together with the product's purchase limits and sale dates. */
 
 import type { ComponentChildren, JSX } from "preact";
+import { present } from "../../lib/assert.ts";
 import {
   editableProductTermNames,
   productTermNames,
@@ -63,19 +64,20 @@ export const termRows = (names: readonly TermName[], terms: Terms): NameValuePai
   });
 
 function ProductTermsOfSale({ name }: { readonly name: string }): JSX.Element {
-  const { request, may, go } = useOffice();
+  const { edit, may, go } = useOffice();
   const path = `product-groups/${encodeURIComponent(name)}`;
   const product = useApiGet<Api["Product"]>(path);
+  const save = (changes: object) => edit(path, present(product.data, "the product"), changes);
   const run = async (_: FormValues, edited: FormValues): Promise<string> => {
-    await request("PATCH", path, itemChangeBody(edited, 0));
+    await save(itemChangeBody(edited, 0));
     return `The terms of ${name} are saved.`;
   };
-  const rename = async (values: FormValues): Promise<string> => {
-    const { data } = await request<Api["Product"]>("PATCH", path, { name: values.name });
+  const rename = async (_: FormValues, edited: FormValues): Promise<string> => {
+    const data = await save(edited);
     go(withQuery("/items", { product: data.name }));
     return `${name} is now called ${data.name}.`;
   };
-  const edit = may("stock") && product.data && (
+  const actions = may("stock") && product.data && (
     <div class="row">
       <DialogButton label="Rename the product" submit="Rename" run={rename}>
         <p>It keeps its terms, its sale, and what each customer has bought. Its items keep their names.</p>
@@ -87,7 +89,7 @@ function ProductTermsOfSale({ name }: { readonly name: string }): JSX.Element {
     </div>
   );
   return (
-    <Section title="Terms of all variants together" aside={edit}>
+    <Section title="Terms of all variants together" aside={actions}>
       <WhenLoaded loaded={product}>
         {(data) => (
           <DescriptionList

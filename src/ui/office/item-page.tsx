@@ -223,11 +223,11 @@ function ItemDetails({ item }: { readonly item: Item }): JSX.Element {
 }
 
 export function ItemPage({ id }: { readonly id: string }): JSX.Element {
-  const { request, may, caller } = useOffice();
+  const { edit, may, caller } = useOffice();
   const loaded = useApiGet<Item>(`items/${id}`, refreshMs);
   const item = loaded.data;
-  const run = async (_: FormValues, edited: FormValues): Promise<string> => {
-    const { data } = await request<Item>("PATCH", `items/${id}`, itemChangeBody(edited, caller.decimals));
+  const save = async (shown: Item, edited: FormValues): Promise<string> => {
+    const data = await edit(`items/${id}`, shown, itemChangeBody(edited, caller.decimals));
     const missesOrders = edited.requiresShipping && data.unitsSold;
     return `${data.name} is saved.${missesOrders ? ' Its earlier orders do not appear under "To ship".' : ""}`;
   };
@@ -235,7 +235,13 @@ export function ItemPage({ id }: { readonly id: string }): JSX.Element {
     <div class="stack">
       <Heading title={item?.name ?? "Item"}>
         {item && may("stock") && (
-          <DialogButton label="Edit" title={`Edit ${item.name}`} submit="Save" kind="primary" run={run}>
+          <DialogButton
+            label="Edit"
+            title={`Edit ${item.name}`}
+            submit="Save"
+            kind="primary"
+            run={(_, edited) => save(item, edited)}
+          >
             <ItemFields item={item} />
           </DialogButton>
         )}

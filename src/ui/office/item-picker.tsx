@@ -46,6 +46,12 @@ async function search(request: SendRequest, text: string, of: "name" | "product"
   return { exact: exact?.[of] ? exact : undefined, matches };
 }
 
+/** Returns the name of the item that a typed text means, such as by its sku, or else the text. */
+export async function itemNameFor(request: SendRequest, text: string): Promise<string> {
+  const found = await search(request, text, "name").catch(() => undefined);
+  return found?.matches.some(({ name }) => name === text) ? text : (found?.exact?.name ?? text);
+}
+
 /**
  * Calls `onPick` for a chosen match, for a sku or a whole name followed by Enter, and for each pasted line. With a
  * `name` it is a form field instead, which keeps the picked name, and accepts any other text too.

@@ -1,6 +1,7 @@
 /** The screen that manages API keys, and sets what callers without an API key may do. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { present } from "../../lib/assert.ts";
 import { ActionButton, Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
 import type { FormValues } from "./form-values.ts";
@@ -25,11 +26,11 @@ const accessKindDescriptions: Readonly<Record<Api["Access"]["kind"], string>> = 
 };
 
 function AccessSettings(): JSX.Element {
-  const { request } = useOffice();
+  const { edit } = useOffice();
   const access = useApiGet<Api["Access"]>("access");
-  const run = async ({ kind }: FormValues, { figures }: FormValues): Promise<string> => {
-    await request("PATCH", "access", {
-      kind,
+  const run = async (_: FormValues, { figures, ...edited }: FormValues): Promise<string> => {
+    const { kind } = await edit("access", present(access.data, "the access"), {
+      ...edited,
       ...(figures !== undefined && { hideSalesFigures: figures !== "" }),
     });
     const shown = figures && kind !== "open" ? "hidden" : "visible";

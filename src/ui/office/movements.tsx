@@ -2,6 +2,7 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
+import { plural } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime, localCsv } from "./days.ts";
 import {
@@ -35,12 +36,17 @@ function itemEditLabel({ counted, stock }: FeedChange): string {
   return stock.some(({ quantity, aside }) => quantity || aside) ? "Stock adjusted" : "Price changed";
 }
 
-function renderMovementReason(change: FeedChange, money: (minor: number) => string): ComponentChildren {
+function renderMovementReason(
+  change: FeedChange,
+  id: number,
+  money: (minor: number) => string,
+): ComponentChildren {
   const { item, formerPriceMinor } = change;
   const { kind, order, hold, returned, fulfillment, transfer, note } = withOriginalChangeFields(change);
   const number = (order ?? returned ?? fulfillment)?.number;
   const name = kind === "item-changed" ? itemEditLabel(change) : (movementLabelsByKind[kind] ?? kind);
-  const moved = transfer && `Moved from ${transfer.from} to ${transfer.to}`;
+  const units = transfer?.lines.reduce((sum, line) => sum + (line.id === id ? line.quantity : 0), 0) ?? 0;
+  const moved = transfer && `Moved ${plural(units, "unit")} from ${transfer.from} to ${transfer.to}`;
   return (
     <>
       {moved ?? (kind === "hold-ended" ? `Hold ${hold?.status}` : name)} {orderLink(number)}
@@ -90,7 +96,7 @@ export function StockMovements({
               rows={rows}
               empty="No change is recorded."
               columns={[
-                ["Activity", (change) => renderMovementReason(change, money)],
+                ["Activity", (change) => renderMovementReason(change, id, money)],
                 ["Date", ({ at }) => formatDateTime(at)],
                 ["By", ({ by }) => actorText(by), onlyPrices ? "wraps" : "wraps extra"],
                 ["Available", moved("quantity"), "number"],

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { type FormValues, paymentFromForm } from "./form-values.ts";
 import { DialogButton, Field, LocationField, type PreparedChange } from "./forms.tsx";
-import { type Api, type Office, type Order, SavedEarlierError, useApiGet, useOffice } from "./office.ts";
+import { type Api, type Office, type Order, useApiGet, useOffice } from "./office.ts";
 import { PaidFields, sharedPaymentWarning, wayLabels } from "./payment.tsx";
 import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
 import { computeAdjustments, lookUpEnteredLines, purchaseRequestBody, stockWarnings } from "./quote.ts";
@@ -19,6 +19,8 @@ function CounterFields(): JSX.Element {
   );
 }
 
+const handoverAdvice = "The handover may not be saved, so check that under “Fulfillments”.";
+
 /**
  * Records that all units have left. It never rejects, or staff would place the order again. If it fails or never runs,
  * the order stays under “To ship”. Repeating it is harmless, because it names only the units that are still to ship.
@@ -27,7 +29,7 @@ async function handOver({ request }: Office, { number, lines }: Order, location?
   if (!lines.some(({ unfulfilled }) => unfulfilled)) return "";
   return await request("POST", `orders/${number}/fulfillments`, { ...(location && { location }) }).then(
     () => " The goods are handed over.",
-    () => " The handover may not be saved, so check that under “Fulfillments”.",
+    () => ` ${handoverAdvice}`,
   );
 }
 
@@ -58,14 +60,7 @@ export function NewOrderDialog(): JSX.Element {
         sharing,
       ],
       async run() {
-        const data = await save().catch((error: unknown) =>
-          error instanceof SavedEarlierError ? error : Promise.reject(error),
-        );
-        if (data instanceof SavedEarlierError) {
-          const { number } = data.data as Order;
-          go(`/orders/${number}`);
-          return `Your earlier attempt has placed order #${number}. Your later edits were not saved, and no handover was, so check the order. If you meant a further order, enter that again.`;
-        }
+        const data = await save();
         const goods = values.takesGoods ? await handOver(office, data, values.from) : "";
         go(`/orders/${data.number}`);
         return `Order #${data.number} is placed.${goods} ${await readBalanceSentence(office, data.number)}`;
@@ -73,7 +68,12 @@ export function NewOrderDialog(): JSX.Element {
     };
   };
   return (
-    <DialogButton label="Create order" kind="primary" review={review}>
+    <DialogButton
+      label="Create order"
+      kind="primary"
+      review={review}
+      rest={({ takesGoods }) => (takesGoods ? handoverAdvice : undefined)}
+    >
       <PurchaseFields label="Items" />
       <Field
         label="Customer"

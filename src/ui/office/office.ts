@@ -8,6 +8,7 @@ import { present } from "../../lib/assert.ts";
 import { type ApiError, userFacingErrorMessage } from "../model/error-message.ts";
 import type { Finding } from "../model/file-choices.ts";
 import { type Api, type LoadState, useAsyncData } from "../shared/market-data.ts";
+import { formatDateTime } from "./days.ts";
 
 export type Order = Api["Order"];
 export type OrderProps = { readonly order: Order };
@@ -26,6 +27,8 @@ export interface Reply<Data> {
 export class RequestRefusedError extends Error {
   readonly details: ApiError & {
     readonly next?: string;
+    /** The refusal is in the market's log, so the request's idempotency key is used up. */
+    readonly isDecided?: boolean;
     readonly problems?: readonly Finding[];
   };
 
@@ -38,15 +41,49 @@ export class RequestRefusedError extends Error {
 export const isRefusal = (error: unknown, reason: string): error is RequestRefusedError =>
   error instanceof RequestRefusedError && error.details.reason === reason;
 
-/** A write was edited or entered anew after a lost reply, and its earlier form turns out to be saved. `data` is the reply to that. */
-export class SavedEarlierError extends Error {
-  readonly data: unknown;
+/** One press of a dialog's button, or several with the same entries. */
+export interface Attempt {
+  readonly id: string;
+  /** What staff call it, as the subject of a sentence. */
+  readonly name: string;
+  /** Set if it may send several writes. It says how to complete an attempt that was interrupted. */
+  readonly rest?: string | undefined;
+}
 
-  constructor(data: unknown) {
-    super(
-      "Your earlier attempt was saved after all, without your later edits. Close the dialog, and check it.",
-    );
-    this.data = data;
+/**
+ * A write that got no answer. Its outcome is `unknown` for now, or `untraceable` for good. It is
+ * `repeatable` if that does not matter.
+ */
+export interface EarlierWrite extends Attempt {
+  readonly sentAt: number;
+  /** Whether its attempt had saved other writes before. */
+  readonly isLater: boolean;
+  readonly outcome: "saved" | "unsaved" | "unknown" | "untraceable" | "repeatable";
+  readonly reply?: Reply<unknown>;
+}
+
+export const isToRepeat = ({ outcome }: EarlierWrite): boolean =>
+  outcome === "unsaved" || outcome === "repeatable";
+
+export function earlierWriteText({ name, sentAt, outcome, isLater, rest }: EarlierWrite): string {
+  const inPart = rest && `It was saved, but perhaps only in part. ${rest}`;
+  const findings = {
+    saved: inPart ?? "It was saved, as it was entered then.",
+    unsaved: (isLater && inPart) || "It was not saved.",
+    unknown: "The office is asking what became of it, and saves nothing else until it knows.",
+    repeatable: "It may be incomplete, so do it again. That does no harm.",
+    untraceable: "The office cannot find out whether it was saved, so check that.",
+  };
+  return `${name} got no answer on ${formatDateTime(new Date(sentAt).toISOString())}. ${findings[outcome]}`;
+}
+
+/** Nothing was sent, because staff must first learn what became of an earlier write. */
+export class EarlierWriteError extends Error {
+  readonly earlier: EarlierWrite;
+
+  constructor(earlier: EarlierWrite) {
+    super("Nothing was sent. First read the notice at the top of the page.");
+    this.earlier = earlier;
   }
 }
 
@@ -59,11 +96,24 @@ export type SendRequest = <Data>(method: string, path: string, body?: object) =>
 export interface MarketApi {
   readonly request: SendRequest;
   /**
-   * Call this when a dialog opens, to make its retries safe. A write with an unknown outcome is then repeated with the
-   * same idempotency key, even if it was edited. Call the returned function when the dialog closes: after that, an
-   * identical request counts as a new write, unless it places an order.
+   * Sends `changes` as a PATCH, unless one of these fields is no longer as in `shown`. `read` returns the current
+   * object, and by default gets `path`.
    */
-  beginAttempt(): () => void;
+  edit<Data extends object>(
+    path: string,
+    shown: Data,
+    changes: object,
+    read?: () => Promise<Data | undefined>,
+  ): Promise<Data>;
+  /**
+   * Runs a dialog's `work`. If the same attempt has lost a reply before, that write is not saved twice. Rejects with
+   * `EarlierWriteError` if another attempt has.
+   */
+  attempt<Result>(attempt: Attempt, work: () => Promise<Result>): Promise<Result>;
+  /** Asks the market about the write that got no answer, if there is one. */
+  findOut(): Promise<EarlierWrite | undefined>;
+  /** Forgets that write, because staff have read what became of it. */
+  dismiss(): void;
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { present } from "../../lib/assert.ts";
 import { highestPurchaseLimit } from "../../market/items/highest-purchase-limit.ts";
 import { formatInteger } from "../shared/format.ts";
 import { ActionButton, Section } from "../shared/parts.tsx";
@@ -96,7 +97,7 @@ const admissionPacingLabels = {
   total: "Fast: by the total stock",
 } as const;
 
-const AdmissionPacingField = ({ value }: { readonly value?: string }): JSX.Element => (
+const AdmissionPacingField = ({ value }: { readonly value?: string | undefined }): JSX.Element => (
   <Field
     label="Pacing"
     name="pacing"
@@ -187,7 +188,7 @@ function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.
 }
 
 function SalePage({ name }: { readonly name: string }): JSX.Element {
-  const { request, may, done } = useOffice();
+  const { request, edit, may, done } = useOffice();
   const path = `sales/${encodeURIComponent(name)}`;
   const loaded = useApiGet<Sale>(path, refreshMs.sale);
   const isRunning = may("stock") && (loaded.data?.status ?? "ended") !== "ended";
@@ -195,15 +196,16 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
     const { data } = await request<Sale>("POST", `${path}/${action}`, {});
     return `The sale ${name} is ${data.status}.`;
   };
-  const reschedule = async ({ opensAt = "" }: FormValues): Promise<string> => {
+  const save = (changes: object) => edit(path, present(loaded.data, "the sale"), changes);
+  const reschedule = async (_: FormValues, { opensAt }: FormValues): Promise<string> => {
     // Reject a time in the past: the market would open the sale at once, which cannot be undone.
-    if (new Date(opensAt).getTime() < Date.now())
+    if (opensAt && new Date(opensAt).getTime() < Date.now())
       throw new Error("The opening time is in the past. Choose a later time.");
-    const { data } = await request<Sale>("PATCH", path, { opensAt: new Date(opensAt).toISOString() });
+    const data = await save(opensAt ? { opensAt: new Date(opensAt).toISOString() } : {});
     return `The opening of ${name} is moved to ${formatDateTime(data.opensAt)}.`;
   };
-  const pace = async ({ pacing }: FormValues): Promise<string> => {
-    await request("PATCH", path, { pacing });
+  const pace = async (_: FormValues, edited: FormValues): Promise<string> => {
+    const { pacing } = await save(edited);
     return `The sale ${name} is ${pacing === "total" ? "fast" : "strict"} now.`;
   };
   const [label, action] = loaded.data?.status === "paused" ? ["Resume", "resume"] : ["Pause", "pause"];
@@ -227,7 +229,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
         {isRunning && loaded.data?.unitsPerBuyer !== undefined && (
           <DialogButton label="Change the pacing" submit="Save" run={pace}>
             <p>Buyers keep their places and admissions.</p>
-            <AdmissionPacingField value={loaded.data.pacing ?? "total"} />
+            <AdmissionPacingField value={loaded.data.pacing} />
           </DialogButton>
         )}
         {isRunning && <ActionButton label={label} run={async () => done(await change(action))} />}

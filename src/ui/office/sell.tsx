@@ -7,6 +7,7 @@ import type { FunctionComponent, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { EmptyState } from "../shared/parts.tsx";
 import { CashBookScreen } from "./cash-book.tsx";
+import { EarlierWriteWatch } from "./earlier-write.tsx";
 import { HoldsScreen } from "./holds.tsx";
 import { ImportScreen } from "./import.tsx";
 import { ItemList } from "./item-list.tsx";
@@ -136,6 +137,7 @@ export function SellArea(props: {
   );
   return (
     <OfficeContext.Provider value={office}>
+      <EarlierWriteWatch />
       {hasAnyScope(scopes, generalScopes) && <SearchBox />}
       {id !== undefined && found?.DetailPage ? (
         <found.DetailPage id={id} key={id} />

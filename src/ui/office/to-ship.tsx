@@ -9,7 +9,7 @@ import { Section, Select } from "../shared/parts.tsx";
 import { splitAddress } from "./address.ts";
 import { formatDateTime } from "./days.ts";
 import type { FormValues } from "./form-values.ts";
-import { DialogButton, FilterForm } from "./forms.tsx";
+import { DialogButton, FilterForm, repeatForRest } from "./forms.tsx";
 import { type Api, type RequestRefusedError, useApiList, useOffice, withQuery } from "./office.ts";
 import { DataTable, DescriptionList, ExportButton, Heading, Link, Pager, WhenLoaded } from "./pieces.tsx";
 import {
@@ -205,7 +205,7 @@ function UnshippedOrders(): JSX.Element {
           path={`${labelsPath}&raw=true`}
         />
         {may("checkout", "fulfill") && packed.length > 0 && (
-          <DialogButton label="Mark as fulfilled" kind="primary" run={run}>
+          <DialogButton label="Mark as fulfilled" kind="primary" run={run} rest={repeatForRest}>
             <p>
               This records {plural(packed.length, "parcel")}. The packed units no longer count as on hand.
             </p>

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { formatInteger, plural } from "../shared/format.ts";
 import { formatDateTime } from "./days.ts";
-import { DialogButton, FilterForm } from "./forms.tsx";
+import { DialogButton, FilterForm, repeatForRest } from "./forms.tsx";
 import { type Api, useApiGet, useApiList, useOffice, withQuery } from "./office.ts";
 import { customerLink, DataTable, Heading, Pager, WhenLoaded } from "./pieces.tsx";
 
@@ -45,7 +45,7 @@ function RemoveAllEntriesDialog({
     return `${plural(all, "place")} removed.`;
   };
   return (
-    <DialogButton label="Remove all" kind="danger" run={run}>
+    <DialogButton label="Remove all" kind="danger" run={run} rest={repeatForRest}>
       <p>
         All places{customer && ` of ${customer}`}
         {name && ` for ${name}`} are removed. This cannot be undone.
@@ -97,7 +97,7 @@ export function WaitingListsScreen(): JSX.Element {
                 label="Waiting customers"
                 rows={rows}
                 keyOf={({ id }) => id}
-                empty="Nobody waits. When units come back, the first in line gets them as a hold."
+                empty={`${customer ? `“${customer}” does not wait` : "Nobody waits"}${name ? ` for an item named “${name}”` : ""}. When units come back, the first in line gets them as a hold.`}
                 columns={[
                   ["Customer", (entry) => customerLink(entry.customer)],
                   ["Item", (entry) => entry.name],

@@ -127,14 +127,15 @@ export function WebhookWarning(): JSX.Element | null {
 }
 
 export function WebhooksScreen(): JSX.Element {
-  const { request, done } = useOffice();
+  const { request, edit, done } = useOffice();
   const webhooks = useApiGet<readonly Webhook[]>("webhooks", refreshMs);
   const [made, setMade] = useState<WebhookWithSecret>();
   const getSecret = async (path: string, body: object, message: string): Promise<string> => {
     setMade((await request<WebhookWithSecret>("POST", path, body)).data);
     return message;
   };
-  const actions = ({ id, url, status }: Webhook): JSX.Element => {
+  const actions = (shown: Webhook): JSX.Element => {
+    const { id, url, status } = shown;
     const resume = async (): Promise<void> => {
       await request("POST", `webhooks/${id}/resume`, {});
       done("The deliveries are tried again.");
@@ -144,8 +145,10 @@ export function WebhooksScreen(): JSX.Element {
       const loss = ` Undelivered changes: ${dropped}${countIncomplete ? " or more" : ""}.`;
       return `The webhook is removed.${dropped || countIncomplete ? loss : ""}`;
     };
-    const move = async (body: object): Promise<string> => {
-      await request("PATCH", `webhooks/${id}`, body);
+    const move = async (_: FormValues, edited: FormValues): Promise<string> => {
+      const read = async () =>
+        (await request<readonly Webhook[]>("GET", "webhooks")).data.find((each) => each.id === id);
+      await edit(`webhooks/${id}`, shown, edited, read);
       return "The address is changed.";
     };
     return (

@@ -35,8 +35,8 @@ export interface LoadState<Data> {
 }
 
 /**
- * A hook that calls `load` whenever `key` changes. It reloads every `everyMs`, unless the page is hidden or a load is
- * running. The previous data stays available during a reload and after a failed one, so callers should show `failure`
+ * A hook that calls `load` whenever `key` changes. It reloads every `everyMs`, unless the page is hidden, a load is
+ * running, or a dialog is open, which would vanish with its row. The previous data stays available during a reload and after a failed one, so callers should show `failure`
  * beside it.
  */
 export function useAsyncData<Data>(
@@ -71,7 +71,9 @@ export function useAsyncData<Data>(
   }, [key, version]);
   useEffect(() => {
     if (everyMs === undefined) return;
-    const timer = setInterval(() => document.hidden || isLoading.current || reload(), everyMs);
+    const isHeld = (): boolean =>
+      document.hidden || isLoading.current || !!document.querySelector("dialog[open]");
+    const timer = setInterval(() => isHeld() || reload(), everyMs);
     return () => clearInterval(timer);
   }, [everyMs]);
   const isCurrent = loaded?.key === key;

@@ -1,6 +1,7 @@
 /** Tests in a real browser that the back office shows what moves money before it saves, and saves what it showed. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Route } from "playwright-core";
 import { testSeed } from "../../../scripts/test-seed.ts";
 import { integerBetween, seededRandom } from "../../../src/lib/random.ts";
 import { shopFor, submitReversal } from "../../../src/processes/frontend/test-support/shop.test-support.ts";
@@ -222,7 +223,8 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await refund(100);
       for (const amount of ["2", "20"]) await field("Refund amount").fill(amount);
       await review();
-      await save("Refund");
+      await press("Refund");
+      await dialog.waitFor({ state: "hidden" });
       assert.match((await status.textContent()) ?? "", /€21\.00 in all is to be refunded\./);
       await open(`/orders/${number}`, "Cancel the order");
       assert.match(await review(), /Refund€8\.00/);
@@ -388,10 +390,15 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await assertAccessible(page, "a skipped parcel");
     assert.equal((await api("GET", order)).fulfillments.length, 1);
 
-    // The refresh brings an order that has no such button any more.
+    // A refresh that began before the dialog opened brings an order that has no such button any more.
     await enter(order, "Mark as fulfilled", {});
-    await api("POST", `${order}/fulfillments`, { note: "By a colleague" });
-    await page.getByText("By a colleague").waitFor();
+    await press("Close");
+    const { promise: refresh, resolve } = Promise.withResolvers<Route>();
+    await page.route(`**/${order}`, resolve, { times: 1 });
+    const held = await refresh;
+    await page.getByRole("button", { name: "Mark as fulfilled" }).click();
+    await api("POST", `${order}/fulfillments`, {});
+    await Promise.all([page.waitForResponse(`**/${order}/purchase`), held.continue()]);
     await press("Mark as fulfilled");
     await dialog.getByText("a parcel was recorded.").waitFor();
   });
@@ -590,6 +597,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       const [before] = await api("GET", "orders?limit=1");
       await dialog.getByRole("button", { name: "Create order" }).dblclick();
       await told(isLost ? "The handover may not be saved" : "The goods are handed over. Nothing is owed.");
+      if (isLost) await page.getByRole("alert").filter({ hasText: "only in part" }).getByText("OK").click();
       await page.getByText(isLost ? "from south (1)" : "shipped from south (1)", { exact: true }).waitFor();
       const [{ number, fulfillments = [] }] = await api("GET", "orders?limit=1");
       assert.deepEqual([number, fulfillments.length], [before.number + 1, isLost ? 0 : 1]);
@@ -635,9 +643,16 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
         await press("Create order");
         await dialog.getByText("It is not known whether this was done").waitFor();
         await field("Customer").fill("second");
-        await review();
-        await save("Create order");
-        await told(isSaved ? "Your later edits were not saved" : "is placed. The buyer owes €18.00.");
+        if (isSaved) {
+          await press("Review");
+          await dialog.getByText("What you have entered now was not sent.").waitFor();
+          await dialog.getByRole("link", { name: "See order" }).click();
+          await page.getByRole("button", { name: "OK" }).click();
+        } else {
+          await review();
+          await save("Create order");
+          await told("is placed. The buyer owes €18.00.");
+        }
         await page.getByRole("heading", { name: `Order #${before.number + 1}` }).waitFor();
         const [{ number, customer, paid }] = await api("GET", "orders?limit=1");
         assert.deepEqual(

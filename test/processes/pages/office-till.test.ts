@@ -217,37 +217,6 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
     },
   );
 
-  await t.test("closing a dialog whose reply was lost leaves a warning", async () => {
-    await open(await invoice("Bowl", "fay"), "Record money", { Method: "in cash" });
-    await press("Review");
-    await page.route("**/movements", (route) => route.fetch().then(() => route.abort()), { times: 1 });
-    await press("Record money");
-    await dialog.getByText("It is not known whether this was done").waitFor();
-    await press("Close");
-    await told("“Record money” may have been saved.");
-  });
-
-  await t.test("an order that is entered again after a lost reply and Close is placed once", async () => {
-    const enter = async (): Promise<void> => {
-      await page.getByRole("button", { name: "Create order" }).click();
-      await dialog.getByLabel("Items", { exact: true }).fill("Bowl");
-      await page.keyboard.press("Enter");
-      await dialog.getByLabel("Units of Bowl").waitFor();
-      await dialog.locator("[name=paid]").selectOption("cash");
-      await fill({ Customer: "gus", "Tax on Bowl": "No tax" });
-      await press("Review");
-      await press("Create order");
-    };
-    await reopenOffice(page, "/orders", secret);
-    await page.route("**/orders", (route) => route.fetch().then(() => route.abort()), { times: 1 });
-    await enter();
-    await dialog.getByText("It is not known whether this was done").waitFor();
-    await press("Close");
-    await enter();
-    await told("Your earlier attempt has placed order");
-    assert.equal((await api("GET", "orders?customer=gus")).length, 1);
-  });
-
   await t.test("an item's sale cannot end before it begins, even over two edits", async () => {
     const { id } = await api("PATCH", "items/Bowl", { availableFrom: "2999-01-02T00:00:00Z" });
     await open(`items/${id}`, "Edit");

@@ -145,7 +145,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
       await dialog.getByLabel("To", { exact: true }).selectOption("north");
       await dialog.getByLabel("Units").fill("3");
       await click("Transfer", dialog);
-      await row(/^Moved from default to north.*Marta/).waitFor();
+      await row(/^Moved 3 units from default to north.*Marta/).waitFor();
       const { title, priceMinor, maxPerOrder, locations } = await api("GET", "shoes/Wax");
       assert.deepEqual(
         [title, priceMinor, maxPerOrder, locations[1].quantity],
@@ -328,6 +328,13 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
         .waitFor();
       await api("POST", "shoes", { name: "Rare", priceMinor: 1, quantity: 0 });
       await api("POST", "waiting-list", { name: "Rare", customer: htmlInjectionText });
+      await click("Change address");
+      await dialog.getByLabel("Address").fill(`${market.url}/mine`);
+      await api("PATCH", `webhooks/${(await api("GET", "webhooks"))[0].id}`, { url: `${market.url}/theirs` });
+      await click("Change it", dialog);
+      await dialog.getByText("The address has changed since you opened this dialog.").waitFor();
+      await click("Close", dialog);
+      await row(/theirs/).waitFor();
       await click("Change address");
       await dialog.getByLabel("Address").fill(`${market.url}/moved`);
       await click("Change it", dialog);
