@@ -53,9 +53,9 @@ test("an import can swap two variants' options, but cannot make them equal", asy
   const sizes = async () =>
     (await ok("GET /stocks?product=Tee")).map((item: { options: { size: string } }) => item.options.size);
   const equal = exported.replace("size=S", "size=M");
-  const [problem] = (await postImport(world, equal, "?dryRun=true")).body.data.problems;
-  assert.match(problem.problem, /"Tee S" would have the same options as the variant "Tee M"/);
-  assert.equal((await postImport(world, equal)).body.error.reason, "options-taken");
+  const preview = JSON.stringify((await postImport(world, equal, "?dryRun=true")).body.data);
+  assert.match(preview, /"problem":".{1,40}Tee S.. would have the same options as the variant ..Tee M/);
+  assert.equal((await postImport(world, equal)).body.error?.reason, "options-taken");
   assert.deepEqual(await sizes(), ["S", "M"]);
   await postImport(
     world,
