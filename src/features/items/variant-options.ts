@@ -17,38 +17,62 @@ export const optionsTaken = refusal(
   ({ name, other }) => `${name} and ${other}`,
 );
 
+type Options = NonNullable<ProductRequest["options"]>;
+
 /** Ignores the order of the options, and the case of A–Z. */
-const variantKey = ({ name, options = [] }: Pick<ProductRequest, "name" | "options">): string =>
-  JSON.stringify([foldName(name), ...options.map((each) => foldName(`${each.name}\n${each.value}`)).sort()]);
+const areSame = (a: Options, b: Options): boolean =>
+  a.length === b.length &&
+  a.every((x) =>
+    b.some((y) => foldName(x.value) === foldName(y.value) && foldName(x.name) === foldName(y.name)),
+  );
+
+const wereTwins = (a: ProductRequest | undefined, b: ProductRequest | undefined): boolean =>
+  a !== undefined && a.name === b?.name && !!a.options?.length && areSame(a.options, b.options ?? []);
+
+/** Is equal for the same options. It builds no text, because one command checks all variants of an import. */
+function fingerprint(options: Options): number {
+  let sum = 0;
+  for (const { value } of options) {
+    let hash = 0;
+    for (let i = 0; i < value.length; i++) hash = Math.imul(hash ^ (value.charCodeAt(i) | 32), 16_777_619);
+    sum = (sum + hash) | 0;
+  }
+  return sum;
+}
 
 /**
  * Judges the state after all `edits`, so an import can swap two variants' options. Older rules allowed equal options,
- * so an item that keeps its product and its options is accepted.
+ * so two variants that had them before are accepted.
  */
 export function checkVariantOptions(
   market: Market,
   edits: readonly LinkEdit[],
 ): ValueOf<typeof optionsTaken> | undefined {
   if (market.rules.version < recordedFactsSince) return undefined;
-  const moved = new Set<LinkEdit["item"]>();
-  const arrivals: { name: string; product: string; key: string }[] = [];
-  for (const { item, product } of edits) {
-    if (product === undefined) continue;
-    const { name, links } = typeof item === "string" ? { name: item } : itemWithId(market, item);
-    const options = product?.options ?? links?.product?.options ?? [];
-    const key = product && variantKey({ name: product.name, options });
-    if (links?.product && key === variantKey(links.product)) continue;
-    moved.add(item);
-    if (product && key && options.length > 0) arrivals.push({ name, product: foldName(product.name), key });
-  }
-  const namesByKey = new Map<string, string>();
-  for (const product of new Set(arrivals.map((each) => each.product)))
-    for (const { id, name, links } of variantsOf(market, product))
-      if (links?.product && !moved.has(id)) namesByKey.set(variantKey(links.product), name);
-  for (const { name, key } of arrivals) {
-    const other = namesByKey.get(key);
-    if (other !== undefined) return { reason: "options-taken", name, other };
-    namesByKey.set(key, name);
+  const moves = edits.filter(({ product }) => product !== undefined);
+  const moved = new Set(moves.map(({ item }) => item));
+  for (const [folded, arrivals] of Map.groupBy(moves, ({ product }) => product && foldName(product.name))) {
+    if (!folded) continue;
+    const staying = variantsOf(market, folded).flatMap(({ id }): LinkEdit | [] =>
+      moved.has(id) ? [] : { item: id },
+    );
+    const seen = new Map<number, { name: string; options: Options; before: ProductRequest | undefined }[]>();
+    for (const { item, product } of [...staying, ...arrivals]) {
+      const { name, links } = typeof item === "string" ? { name: item } : itemWithId(market, item);
+      const before = links?.product;
+      const options = product?.options ?? before?.options ?? [];
+      if (options.length === 0) continue;
+      const key = fingerprint(options);
+      const alike = seen.get(key) ?? [];
+      const twin =
+        product &&
+        alike.find(
+          (other) =>
+            other.name !== name && areSame(options, other.options) && !wereTwins(before, other.before),
+        );
+      if (twin) return { reason: "options-taken", name, other: twin.name };
+      seen.set(key, [...alike, { name, options, before }]);
+    }
   }
   return undefined;
 }
