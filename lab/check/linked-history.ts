@@ -113,9 +113,18 @@ const answerSchema = v.partial(
     items: list(observedItemSchema),
     /** The number of holds that the request released or listed. */
     holds: integer,
+    /** Set if a repeated request got this answer, which shows the hold as it was then. */
+    replayed: v.literal(true),
   }),
 );
 export type LinkedAnswer = v.InferOutput<typeof answerSchema>;
+
+/** Whether `told` is the answer to a repeated request, and shows a hold that has changed since `first`. */
+export const showsLaterHold = (told: LinkedAnswer = {}, first: LinkedAnswer = {}): boolean =>
+  told.replayed === true &&
+  told.hold === first.hold &&
+  first.state === "active" &&
+  (told.state !== "active" || (told.version ?? 0) > (first.version ?? 0));
 
 const callSchema = v.object({ request: requestSchema, answer: optional(answerSchema) });
 export type LinkedCall = v.InferOutput<typeof callSchema>;

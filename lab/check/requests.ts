@@ -3,6 +3,7 @@
  * merges all retries of one request into a single write. It also finds answers that contradict each other under any
  * ordering of the operations.
  */
+
 import { isDeepStrictEqual } from "node:util";
 import {
   arePresentAndDiffer,
@@ -14,6 +15,7 @@ import {
   type Recording,
   splitIntoItemShares,
 } from "./history.ts";
+import { type LinkedCall, showsLaterHold } from "./linked-history.ts";
 import type { CheckerRule, Violation } from "./verdict.ts";
 
 /** One order, cancellation or change, merged from all history lines with its idempotency key. */
@@ -164,6 +166,16 @@ function mergeByIdempotencyKey(operations: readonly Operation[], report: ReportC
   return writes;
 }
 
+function agreeOnLinked(a: LinkedCall | undefined, b: LinkedCall | undefined): boolean {
+  const [one, other] = [a?.answer, b?.answer];
+  return (
+    isDeepStrictEqual(a?.request, b?.request) &&
+    (isDeepStrictEqual({ ...one, replayed: true }, { ...other, replayed: true }) ||
+      showsLaterHold(one, other) ||
+      showsLaterHold(other, one))
+  );
+}
+
 /** Compares a line's outcome with the first outcome that was reported under the same idempotency key. */
 function compareOutcomes(write: MergedWrite, line: Operation, report: ReportContradiction): void {
   const { operation } = write;
@@ -179,7 +191,7 @@ function compareOutcomes(write: MergedWrite, line: Operation, report: ReportCont
     const isOther =
       operation.op !== line.op ||
       arePresentAndDiffer(operation.reason, line.reason) ||
-      !isDeepStrictEqual(operation.linked, line.linked);
+      !agreeOnLinked(operation.linked, line.linked);
     const fact = isOther ? "outcome" : findDifferingField(operation, line);
     if (fact === undefined && !arePresentAndDiffer(operation.position, line.position)) return;
     const message = `a repeated request with the same key got a different ${fact ?? "position"}`;

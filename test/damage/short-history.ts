@@ -115,6 +115,7 @@ function manageItems(shop: ShopLog): void {
   shop.send({ kind: "change-item", item: byName("Rare"), delta: 1 });
   shop.send({ kind: "set-offers", isPaused: true });
   shop.send({ kind: "release-holds", customer: "Dee" });
+  shop.send({ kind: "release-holds", name: "Ticket" });
 }
 
 function changeOrders(shop: ShopLog): void {

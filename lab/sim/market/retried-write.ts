@@ -167,8 +167,9 @@ function recordAnswer(
   };
   let operation: Operation;
   if (status === 200) {
-    if (headers.get("idempotent-replayed") === "true") coverage.reached("an answer was replayed");
-    operation = { ...asked, ...write.told(parsed.data) };
+    const isReplayed = headers.get("idempotent-replayed") === "true";
+    if (isReplayed) coverage.reached("an answer was replayed");
+    operation = { ...asked, ...write.told(parsed.data, isReplayed) };
   } else {
     assert(status === 409, () => `a write (${asked.op}) was answered ${status} ${body}`);
     if (asked.op === "order") coverage.reached("an order was refused by the market");

@@ -21,7 +21,10 @@ export interface Write {
    */
   readonly others: readonly ClientRequest[];
   /** Extracts, from the `data` of a 200 reply, the fields to record in the history of operations. */
-  readonly told: (data: unknown) => Pick<Operation, "number" | "value" | "lines" | "hold" | "linked">;
+  readonly told: (
+    data: unknown,
+    isReplayed: boolean,
+  ) => Pick<Operation, "number" | "value" | "lines" | "hold" | "linked">;
   /**
    * Given an error reply, returns the fields to record in the history. By default, only the standard fields of a
    * refusal are recorded, such as its reason and item.

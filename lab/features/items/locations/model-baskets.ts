@@ -22,7 +22,8 @@ const expectedHoldAnswer = (id: string, { version, lines }: ModelHold): LinkedAn
  * model cannot predict them: there are several valid ways to group the same units into lines.
  */
 export function storeHold(stock: StockState, id: string, hold: ModelHold, told: LinkedAnswer): Decision {
-  const holds = new Map(stock.holds).set(id, { ...hold, lines: told.lines ?? hold.lines });
+  const lines = (told.version === hold.version && told.lines) || hold.lines;
+  const holds = new Map(stock.holds).set(id, { ...hold, lines });
   return { answers: [expectedHoldAnswer(id, hold)], stock: { ...stock, holds } };
 }
 

@@ -8,7 +8,12 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { FeatureModel } from "../../../check/feature-model.ts";
-import type { LinkedAnswer, LinkedRequest, RequestOf } from "../../../check/linked-history.ts";
+import {
+  type LinkedAnswer,
+  type LinkedRequest,
+  type RequestOf,
+  showsLaterHold,
+} from "../../../check/linked-history.ts";
 import type { SequentialObject } from "../../../check/sequential-object.ts";
 import { shortestSecondNs } from "../../holds/model.ts";
 import { allocate } from "./model-allocation.ts";
@@ -49,8 +54,9 @@ export const model: FeatureModel = ({ header: { linked, rules } }) => {
       const { request, answer: told = {} } = operation.linked ?? {};
       if (request === undefined) return { state: stock };
       const { answers, stock: state = stock } = decide(stock, request, { start, told, maxQuantity });
-      if (answers.some((answer) => isDeepStrictEqual(normalizeAnswer(answer), normalizeAnswer(told))))
-        return { state: withShelvedItems(state) };
+      const matches = (answer: LinkedAnswer): boolean =>
+        isDeepStrictEqual(normalizeAnswer(answer), normalizeAnswer(told)) || showsLaterHold(told, answer);
+      if (answers.some(matches)) return { state: withShelvedItems(state) };
       return {
         get fault() {
           return `${request.kind} must be answered ${answers.map((each) => JSON.stringify(each)).join(" or ")}`;
@@ -73,7 +79,7 @@ export const model: FeatureModel = ({ header: { linked, rules } }) => {
  * Normalizes an answer for comparison. Two answers become equal if they have the same units at each price, however
  * these are grouped into lines.
  */
-function normalizeAnswer({ lines = [], ...answer }: LinkedAnswer): object {
+function normalizeAnswer({ lines = [], replayed: _, ...answer }: LinkedAnswer): object {
   const units = lines.flatMap((line) =>
     [["", line.quantity] as const, ...unitsTakenByLines([line])].map(
       ([taken, count]) => [pairKey(`${line.item} at ${line.priceMinor}`, taken), count] as const,

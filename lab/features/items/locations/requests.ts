@@ -200,8 +200,8 @@ export async function sendWriteUntilAnswered(
     asked: { ...historyFields(request, subject), linked: { request } },
     request: buildWriteRequest(clients, request, subject),
     others: [jsonRequest("POST", "/orders", { name: "Hall", quantity: 1 })],
-    told(data) {
-      const answer = parseAnswer(request, data);
+    told(data, replayed) {
+      const answer = { ...parseAnswer(request, data), ...(replayed && { replayed }) };
       const isOrder = request.kind === "order" || request.kind === "confirm";
       const order = isOrder && { number: (data as Api["Order"]).number, lines: withoutPrices(answer.lines) };
       return { ...order, linked: { request, answer } };
