@@ -70,8 +70,8 @@ export interface ArchiveWarning {
    */
   readonly isProvisional?: boolean;
   /**
-   * Set if the archive also has the log of another market, and this market lacks some of that market's sales. `id`
-   * identifies that market. Acknowledging the warning accepts the loss of those sales, up to the log index `index`.
+   * Set if the archive also has the log of another market, and this market lacks some of that market's changes. `id`
+   * identifies that market. Acknowledging the warning accepts the loss of those changes, up to the log index `index`.
    */
   readonly accepts?: { readonly id: string; readonly index: number };
 }

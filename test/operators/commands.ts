@@ -13,6 +13,7 @@ import { carryOut } from "../../src/recovery/carry-out/carry-out.ts";
 import { restoreInto } from "../../src/recovery/carry-out/restore-market.ts";
 import { openSource } from "../../src/recovery/carry-out/restore-source.ts";
 import { decideStart } from "../../src/recovery/entrances/decide-start.ts";
+import { restore } from "../../src/recovery/entrances/restore.ts";
 import type { Choice } from "../../src/recovery/plan/choices.ts";
 import { planRecovery } from "../../src/recovery/plan/plan.ts";
 import { reportText } from "../../src/recovery/report/plan-text.ts";
@@ -22,7 +23,8 @@ import { surveySources } from "../../src/recovery/survey/survey-sources.ts";
 import { compareWhileRunning } from "../../src/storage/archive/comparison/record-findings.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
 import { openArchiveNotes } from "../../src/storage/archive/shipping/local-notes.ts";
-import { seatsMarket } from "./box-office.ts";
+import { openFileOutput } from "../../src/storage/backup/output.ts";
+import { BoxOffice, seatsMarket } from "./box-office.ts";
 
 const ignoreOutput = (): void => {};
 
@@ -72,6 +74,36 @@ export const runArchiveComparison = (data: string, location: string, mark?: stri
     readMarketOrigin(data),
     mark,
   );
+
+export async function writeBackup(data: string, file: string): Promise<void> {
+  const [office, output] = [await BoxOffice.open(data), await openFileOutput(file, false)];
+  await office.backUp(output).finally(() => office.close());
+  await output.finish();
+}
+
+/** Runs `bazaar restore FILE --archive ARCHIVE`, and returns all that it prints. */
+export async function runFileRestore(
+  file: string,
+  data: string,
+  archive: string | undefined,
+  ...undo: string[]
+): Promise<string> {
+  const printed: string[] = [];
+  const say = (text: string): void => void printed.push(text);
+  const unset = { until: undefined, "host-name": undefined, log: undefined, replaces: undefined };
+  const flags = {
+    ...unset,
+    data,
+    archive,
+    undo,
+    orders: "1",
+    check: false,
+    staging: false,
+    "keep-log": false,
+  };
+  say(await restore(file, flags, { say, print: say }));
+  return printed.join("\n");
+}
 
 export async function runRestore(path: string, data: string, untilMs?: number, orders = "1"): Promise<void> {
   const output = {

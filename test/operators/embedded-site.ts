@@ -23,7 +23,7 @@ import {
 } from "../../src/storage/archive/shipping/local-notes.ts";
 import { BoxOffice, listOrderNumbers, seatsMarket } from "./box-office.ts";
 import { request, unrevokedKeys } from "./clients.ts";
-import { findStartupRefusal, runArchiveComparison } from "./commands.ts";
+import { findStartupRefusal, runArchiveComparison, runFileRestore, writeBackup } from "./commands.ts";
 import type { RunningShop, Site } from "./undo-history.ts";
 import type { Change, Order } from "./undo-model.ts";
 
@@ -98,7 +98,8 @@ export function embeddedSite(root: string, archive: string): Site {
     data,
     async run(work) {
       const current = currentDataDirectory(data);
-      assert.equal(await findStartupRefusal(current, archive), undefined);
+      const refusal = await findStartupRefusal(current, archive);
+      if (refusal !== undefined) throw new Error(refusal);
       if (!containsCluster(current)) await BoxOffice.create(current);
       const folder = objectsInFolder(openArchive(archive, {}), `${readMarketOrigin(current).cluster}/`);
       const office = await BoxOffice.open(current);
@@ -128,6 +129,14 @@ export function embeddedSite(root: string, archive: string): Site {
         say: (each) => said.push(each),
       });
       return [...said, text].join("\n");
+    },
+    async backUp() {
+      const file = `${mkdtempSync(`${root}/backup-`)}/file`;
+      await writeBackup(currentDataDirectory(data), file);
+      return async (how) => {
+        rmSync(data, { recursive: true });
+        return await runFileRestore(file, data, how === "alone" ? undefined : archive);
+      };
     },
     async copy() {
       const site = embeddedSite(root, archive);

@@ -51,5 +51,13 @@ for (const seed of newSeeds.slice(0, 20))
     ]));
 
 for (const seed of newSeeds.slice(0, 20))
+  test(`nothing that was taken away comes back with a backup file, whatever was restored before (seed ${seed})`, (t) =>
+    runUndoHistory(embeddedSite(temporaryDirectory(t), temporaryDirectory(t)), seed, [
+      ["backup"],
+      [seed % 2 === 0 ? "snapshot" : "test-copy"],
+      ["undo"],
+    ]));
+
+for (const seed of newSeeds.slice(0, 20))
   test(`a restore of one of three timelines keeps or lists every order, shipment and refund (seed ${seed})`, (t) =>
     runForkHistory(temporaryDirectory(t), seed));

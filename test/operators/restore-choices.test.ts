@@ -53,7 +53,10 @@ test("a restore does not give up an order that was archived after the count", as
   const { world, keeping, choose, sell } = await setUpFork(t);
   await sell();
   const restored = present(await choose(keeping(2)), "a directory");
-  assert.match(`${await findStartupRefusal(restored, world.archive)}`, / {2}1 order until/);
+  assert.match(
+    `${await findStartupRefusal(restored, world.archive)}`,
+    / {2}1 order and 3 other changes until/,
+  );
 });
 
 test("after the wrong history was restored, `recover` lists the right one, and the way back works", async (t) => {

@@ -168,10 +168,7 @@ for (const action of ["restore-log", "restore-archive"])
         next: 1_000_004,
       });
       assert.deepEqual(droppedSeats(path), ["seat 52", "seat 53"]);
-      assert.match(
-        said,
-        /must read again after position.*from 2 to 2.*Erase those.*keeps its URL.*stricter kind/s,
-      );
+      assert.match(said, /must read again after position.*from 2 to 2.*keeps its URL.*stricter kind/s);
     },
   );
 
@@ -498,14 +495,18 @@ longTest("an undo from an old snapshot keeps the source's later limits and rotat
   const rotate = request("rotate-webhook", { webhook, overlapSeconds: 0 });
   await commit(market, request("set-access", { changes: { unitsPerBuyer: 5 } }), rotate, move);
   await world.run(market, ["archive"]);
-  const {
-    otherChoices = [],
-    choose,
-    said,
-    text,
-  } = await runRecover(snapshot.path, world.archive, { untilMs });
+  await commit(snapshot, buy(51, "bob"));
+  const { choices, choose, said, text } = await runRecover(snapshot.path, world.archive, { untilMs });
   await withOffice(
-    present(await choose(present(otherChoices[0], text)), "a directory"),
+    present(
+      await choose(
+        present(
+          choices.find(({ served }) => served),
+          text,
+        ),
+      ),
+      "a directory",
+    ),
     async ({ state }) => {
       assert.equal(accessSettingsOf(state.market).unitsPerBuyer, 5);
       assert.ok(rowsOf(state.market, webhooksTable).all()[0]?.rotation);

@@ -68,7 +68,7 @@ test("`up` refuses a data directory that lacks archived orders, unless the opera
   const { world, market, folder, id, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "sold", "refunded", "archive"]);
   const refusal = await up(snapshot);
-  assert.match(refusal, /2 orders and 1 shipment, refund or cancellation until 2\S+Z\n/);
+  assert.match(refusal, /2 orders and 7 other changes until 2\S+Z\n/);
   for (const again of [await up(snapshot, [id]), await up(snapshot, [], `${world.archive}-new`)])
     assert.deepEqual(again.split("\n", 2), refusal.split("\n", 2));
   const flag = [`${id}@${(await listSegments(folder.objects)).at(-1)?.last}`];
@@ -86,7 +86,7 @@ test("`up` refuses an old copy of a data directory that lacks an archived order,
   await world.run(snapshot, ["sold", "sold", "sold", "compact"]);
   world.setUnreadable(folder, false);
   const refusal = await up(snapshot);
-  assert.match(refusal, / 1 order until/);
+  assert.match(refusal, / 1 order and 3 other changes until/);
   await world.recover(snapshot, withoutRestore, ["sold", "full-copy"]);
   assert.equal((await listHistoriesAt(folder.path)).length, 2);
 });
@@ -97,7 +97,7 @@ test("after a copy has sold beside the original, `recover` counts the sales of b
     world.run(copy, ["sold", "sold", "archive"]),
   );
   const refusal = await up(market);
-  assert.match(refusal, / {2}2 orders until/);
+  assert.match(refusal, / {2}2 orders and 6 other changes until/);
   assert.deepEqual(await choicesFor(world, market), [
     ["continue", 5, 2, 0],
     ["restore-archive", 3, 4, 1],
@@ -113,7 +113,7 @@ test("giving up one history does not give up a later one that ends at the same i
   await world.recover(snapshot, withoutRestore, ["sold"]);
   const copy = world.copy(snapshot);
   await world.run(snapshot, ["sold", "archive"], [], () => world.run(copy, ["sold", "archive"]));
-  assert.match(await up(snapshot), / {2}1 order until/);
+  assert.match(await up(snapshot), / {2}1 order and 3 other changes until/);
 });
 
 test("orders that are only in the log after a crash are counted among those that a restore loses", async (t) => {
@@ -133,7 +133,7 @@ test("if a trial restore has sold less than the real market, `recover` counts bo
   );
   const empty = world.addEmptyDirectory();
   const [refusal, ofEmpty] = [await up(market), await up(empty)];
-  assert.match(refusal, / {2}1 order until/);
+  assert.match(refusal, / {2}1 order and 3 other changes until/);
   assert.match(ofEmpty, /6 orders until \S+ created new\n.* 2 orders until .* with 1 order\n/);
   assert.deepEqual(await choicesFor(world, market), [
     ["continue", 6, 1, 0],
@@ -158,7 +158,7 @@ test("if the archive's end is damaged, the offered restore stops before the dama
   }
 });
 
-test("`bazaar up` refuses to start from outdated data as long as the archive has an open hold that the data lacks", async (t) => {
+test("`bazaar up` refuses to start from outdated data if the archive has a hold or a release that the data lacks", async (t) => {
   const { world, market, snapshot, up } = await setUpArchivedMarket(t);
   const commit = async (command: object): Promise<void> => {
     const office = await BoxOffice.open(market.path);
@@ -180,9 +180,9 @@ test("`bazaar up` refuses to start from outdated data as long as the archive has
     ticksMax: 60,
     unitsMax: 1,
   });
-  assert.match(await up(snapshot), / 1 open hold until/);
+  assert.match(await up(snapshot), / 1 change until/);
   await commit({ kind: "release-hold", id: idempotencyKeyId(1e6 + 1), hold });
-  assert.equal(await up(snapshot), "started");
+  assert.match(await up(snapshot), / 2 changes until/);
 });
 
 test("if the archive is damaged, `up` still refuses an outdated data directory, and starts an up-to-date one", async (t) => {
@@ -207,7 +207,7 @@ test("`bazaar up` reports how many archived orders the local data lacks, even if
   const { world, market, folder, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "full-copy"]);
   truncateNewestFile(join(folder.path, "copies/*/part-*"));
-  assert.match(await up(snapshot), / {2}1 order until \S+\n/);
+  assert.match(await up(snapshot), / {2}1 order and 3 other changes until \S+\n/);
   assert.deepEqual(globSync(join(snapshot.path, "*.tmp")), []);
 });
 
@@ -216,7 +216,7 @@ test("`up` refuses to start from an outdated data directory, even if the only ev
   await world.run(market, ["sold", "archive", "refunded", "archive"]);
   await world.run(await world.restore(folder, folder.moments[1]), ["archive"]);
   rmSync(folder.path, { recursive: true });
-  assert.match(await up(snapshot), /1 order and 1 shipment, refund or cancellation/);
+  assert.match(await up(snapshot), /1 order and 4 other changes/);
   assert.equal(await up(market), "started");
   assert.match(await readWarningTitles(market), /has a newer restore/);
 });
@@ -239,7 +239,7 @@ test("`bazaar up` refuses to start a restored copy of a market if the original h
   await world.run(market, ["idle", "archive"]);
   assert.equal(await up(rewound), "started");
   await world.run(market, ["sold", "archive"]);
-  assert.match(await up(rewound), / 1 order until/);
+  assert.match(await up(rewound), / 1 order and 3 other changes until/);
 });
 
 test("dismissing a warning about an unreadable archive does not stop `bazaar up` from later reporting orders found only in that archive", async (t) => {
@@ -255,7 +255,7 @@ test("dismissing a warning about an unreadable archive does not stop `bazaar up`
   world.setUnreadable(folder, false);
   assert.match(await up(created), /1 order until/);
   await runArchiveComparison(created.path, world.archive);
-  assert.match(await readWarningTitles(created), /^has sales that this market lacks.*$/);
+  assert.match(await readWarningTitles(created), /^has changes that this market lacks$/);
   await acknowledgeWarnings(openArchiveNotes(created.path));
   await runArchiveComparison(created.path, world.archive);
   assert.deepEqual([await up(created), await readWarningTitles(created)], ["started", ""]);
@@ -323,7 +323,7 @@ test("files that were put back start only with their archive, or if the operator
   assert.deepEqual([await up(snapshot, [id]), await up(snapshot)], ["started", "started"]);
   rmSync(world.archive, { recursive: true });
   renameSync(`${world.archive}-away`, world.archive);
-  assert.match(await up(snapshot, [id]), / 1 order until/, "the id gives up no order");
+  assert.match(await up(snapshot, [id]), / 1 order and 3 other changes until/, "the id gives up no order");
 });
 
 test("an empty directory becomes a new market only if the archive can be read, or is new", async (t) => {
@@ -375,5 +375,5 @@ test("`up` and `recover` agree about a fork that both sides crashed too early to
   const { choices, choose } = await runRecover(market.path, world.archive);
   const path = present(await choose(present(withRestore(choices), "a restore")), "a directory");
   assert.equal(await up({ ...market, path }), "started");
-  assert.match(await up(market), /1 order until/);
+  assert.match(await up(market), /1 order and 3 other changes until/);
 });

@@ -1,5 +1,5 @@
 /**
- * Draws the history of an operator who undoes mistakes, goes back again, puts snapshots back and edits test copies. The
+ * Draws the history of an operator who undoes mistakes, goes back again, puts snapshots and backups back, and edits test copies. The
  * operator keeps one `--data`, notes times, and picks each choice from the printed text alone. After every choice, the
  * usual start must give the model's shop, and every dropped order must be counted, printed and in the CSV file.
  */
@@ -27,9 +27,11 @@ export interface Site {
   recover(untilMs: number | undefined, choose?: string): Promise<string>;
   /** Copies the data and the log. The copy shares the archive, and `putBack` replaces the original with it. */
   copy(): Promise<{ readonly site: Site; putBack(): Promise<void> }>;
+  /** Writes a backup file. The result deletes the data, restores the file, and returns all that `restore` prints. */
+  backUp?(): Promise<(archive: "with-archive" | "alone") => Promise<string>>;
 }
 
-export type Episode = "undo" | "go-back" | "snapshot" | "test-copy";
+export type Episode = "undo" | "go-back" | "snapshot" | "backup" | "test-copy";
 
 /** The last run of a history, and the state that it left. */
 interface HistoryEnd {
@@ -39,6 +41,7 @@ interface HistoryEnd {
 }
 
 const changeWarning = /has changes that this market lacks/;
+const refusal = /The archive has changes that the market in .* lacks/;
 
 const lastWriteIn = (line: string): number => Date.parse(/until (\d\S+Z)/.exec(line)?.[1] ?? "");
 const positionIn = (offer: string): number => Number(/\(position (\d+)\)/.exec(offer)?.[1]);
@@ -73,6 +76,7 @@ class Operator {
       if (episode === "undo") await this.#undo();
       else if (episode === "go-back") await this.#goBackTo(this.#pick(this.#givenUp));
       else if (episode === "snapshot") await this.#putSnapshotBack();
+      else if (episode === "backup") await this.#restoreBackup();
       else await this.#editTestCopy();
       await this.#runDay(this.#random() < 0.2 ? [] : this.#drawDay(this.#random() < 0.75));
     }
@@ -90,34 +94,51 @@ class Operator {
     return this.#choose(end.state, (offers, text) => offerOf(end, offers, text));
   }
 
-  /** Loses a day without sales. The operator then either restores that day, or keeps what the snapshot has sold since. */
+  /** Loses a day without sales. The operator then either restores that day, or keeps the snapshot. */
   async #putSnapshotBack(): Promise<void> {
-    const [{ putBack }, before] = [await this.#site.copy(), structuredClone(this.#model.state)];
-    const { state } = this.#model;
+    const [{ putBack }, { state }] = [await this.#site.copy(), this.#model];
     await this.#runDay(this.#drawDay(false));
     const lost = this.#end;
     await putBack();
     this.#model.goTo(state);
-    this.#givenUp.push(lost);
-    await this.#startWarnedTwice(before);
-    if (this.#random() < 0.6) await this.#goBackTo(lost);
-    else
-      await this.#choose(this.#model.state, (offers) =>
+    await this.#assertRefused();
+    if (this.#random() < 0.5) {
+      const isPlainRestore = (offer: string): boolean => /^restore-archive.*\n *Restore \S+\.\n/.test(offer);
+      await this.#choose(lost.state, (offers) => offers.find(isPlainRestore));
+    } else
+      await this.#choose(this.#model.withWriteOffs(state, lost.state), (offers) =>
         offers.find((each) => /own log, and give up/.test(each)),
       );
+  }
+
+  /** Restores one file after each of two days. An operator who forgets the archive is told so, and tries again. */
+  async #restoreBackup(): Promise<void> {
+    const [restore, { state }] = [await present(this.#site.backUp, "a site with backups")(), this.#model];
+    for (const hasSales of this.#random() < 0.5 ? [true, false] : [false, true]) {
+      await this.#runDay(this.#drawDay(hasSales, 6));
+      if (this.#random() < 0.4) {
+        assert.match(await restore("alone"), /If that archive exists, restore with it/);
+        await assert.rejects(this.#run([], state), /restore that file again.*--archive/);
+      }
+      const output = await restore("with-archive");
+      this.trace.push("restore", output);
+      this.#givenUp.push(this.#end);
+      this.#assertListed(this.#model.goTo(this.#model.withWriteOffs(state, this.#model.state)), output);
+    }
   }
 
   async #editTestCopy(): Promise<void> {
     const { site } = await this.#site.copy();
     await site.run((shop) => shop.apply({ kind: "set-price", priceMinor: 1 }));
-    await this.#startWarnedTwice(this.#model.state);
+    await this.#assertRefused();
     await this.#choose(this.#model.state, (offers) => offers.find((each) => each.includes("Continue from")));
   }
 
-  async #startWarnedTwice(expected: ShopState): Promise<void> {
-    assert.match(await this.#run([], expected), changeWarning);
-    const sales = this.#random() < 0.5 ? [() => this.#drawSale()] : [];
-    assert.match(await this.#run(sales, expected), changeWarning);
+  #assertRefused(): Promise<void> {
+    return assert.rejects(
+      this.#site.run(async () => {}),
+      refusal,
+    );
   }
 
   async #choose(
@@ -210,6 +231,7 @@ class Operator {
     const customers = new Set(orders.flatMap(({ customer }) => customer ?? []));
     return this.#pick<Change>([
       { kind: "add-stock", delta: quantity > 3 ? -2 : 5 },
+      { kind: "add-stock", delta: quantity > 1 && this.#random() < 0.7 ? -1 : 1 },
       key ? { kind: "revoke-key", name: key } : { kind: "add-key", name },
       webhook ? { kind: "remove-webhook", name: webhook } : { kind: "add-webhook", name },
       ...[...customers].map((customer) => ({ kind: "erase", customer }) as const),

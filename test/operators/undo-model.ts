@@ -1,6 +1,7 @@
 /**
  * What a shop with one item must look like after its operator has gone back in time. Price, stock and orders go back.
- * Erasures, revocations and used order numbers never do. The model knows nothing of logs, archives or forks.
+ * Erasures, revocations and used order numbers never do. Whoever replaces lost data does not get written-off units back.
+ * The model knows nothing of logs, archives or forks.
  */
 import assert from "node:assert/strict";
 
@@ -34,10 +35,27 @@ export class UndoModel {
   /** The orders of all histories. The states share these objects, so an erasure reaches every state. */
   readonly #orders: Order[] = [];
   readonly #withdrawn = new Set<string>();
+  /** The deliveries and removals that led to each state. */
+  readonly #supplies = new Map<ShopState, readonly number[]>();
 
   /** `number` is the one that the market gave to a sale. */
   apply(change: Change, number = Number.NaN): void {
-    this.goTo({ ...this.state, ...this.#effectOf(change, number) });
+    const state = { ...this.state, ...this.#effectOf(change, number) };
+    const supplies = this.#supplies.get(this.state) ?? [];
+    this.#supplies.set(state, change.kind === "add-stock" ? [...supplies, change.delta] : supplies);
+    this.goTo(state);
+  }
+
+  /**
+   * What `earlier` becomes if it replaces the state `lost`, which descends from it. Its stock falls to the lowest level
+   * that the later deliveries and removals have reached.
+   */
+  withWriteOffs(earlier: ShopState, lost: ShopState): ShopState {
+    const later = (this.#supplies.get(lost) ?? []).slice(this.#supplies.get(earlier)?.length);
+    const lowest = Math.min(0, ...later.map((_, i) => later.slice(0, i + 1).reduce((a, b) => a + b)));
+    const state = { ...earlier, quantity: earlier.quantity + lowest };
+    this.#supplies.set(state, [...(this.#supplies.get(earlier) ?? []), lowest]);
+    return state;
   }
 
   /** Returns the orders that are dropped. */
@@ -45,6 +63,7 @@ export class UndoModel {
     const dropped = this.state.orders.filter((order) => !state.orders.includes(order));
     const remains = (name: string): boolean => !this.#withdrawn.has(name);
     this.state = { ...state, keys: state.keys.filter(remains), webhooks: state.webhooks.filter(remains) };
+    this.#supplies.set(this.state, this.#supplies.get(state) ?? []);
     return dropped;
   }
 

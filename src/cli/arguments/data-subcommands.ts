@@ -115,12 +115,16 @@ export const dataSubcommands = {
         "TIME",
         "restore an archive to this moment, such as 2027-03-01T09:00 in local time, instead of its newest state",
       ),
+      archive: text(
+        "DIR|URL",
+        "the archive from which a restored FILE repeats later erasures, revocations, write-offs, shipments and refunds, and lists later orders (default: the setting of `up`, or that of the bazaar.json beside --data)",
+      ),
       undo: texts(
         "WHAT",
-        "an order that was shipped, refunded or cancelled after the restored moment normally stays so. To undo such changes, give their kind (cancellations, returns, refunds, payments, movements or fulfillments), the order's number, or the id of the archived market that made them; may be repeated",
+        "an order that was shipped, refunded or cancelled after the restored moment normally stays so. To undo such changes, give their kind (cancellations, returns, refunds, payments, movements, fulfillments or write-offs), the order's number, or the id of the archived market that made them; may be repeated",
       ),
       staging: toggle(
-        "make a test copy that cannot harm the original: it has no webhooks, ignores --log, and refuses --archive",
+        "make a test copy that cannot harm the original: it has no webhooks, ignores --log, and cannot start with --archive",
       ),
       "keep-log": toggle(
         "rebuild the databases of the stopped market in --data, keeping every order in its log",

@@ -124,6 +124,9 @@ async function readSettingsFromFile({
   return found;
 }
 
+export const readSettingOfFile = async (path: string, name: string): Promise<string | undefined> =>
+  (await readSettingsFromFile({ texts: [path], source: "file", origin: "--data" })).get(name)?.texts[0];
+
 /**
  * Resolves a conflict between `--log` and `--join`, which both say where the market's log is kept. If they come from
  * different sources (flag, environment variable or config file), only the one with higher precedence is kept. A

@@ -59,7 +59,7 @@ export function actAsMarketUser(
   // These may need root's ports, keys or credentials, which no check of files can rule out.
   const needsRoot =
     ["up", "recover"].includes(subcommand) ||
-    (restores && (source.includes("://") || flags.log !== undefined));
+    (restores && (`${source}${flags.archive}`.includes("://") || flags.log !== undefined));
   const switchUser = (): boolean => {
     become(owner);
     for (const path of [new URL("bin", programFolder), process.execPath, existing]) statSync(path);

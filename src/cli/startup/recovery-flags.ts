@@ -2,7 +2,12 @@
 import { resolve } from "node:path";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { parseUntilFlag } from "../../lib/command-line/time-flag.ts";
-import { isHistoryId, type StartContext, undoWords } from "../../recovery/entrances/decide-start.ts";
+import {
+  isHistoryId,
+  type StartContext,
+  undoWords,
+  writeOffsGroup,
+} from "../../recovery/entrances/decide-start.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { archiveConfigFromFlags } from "./archive-flags.ts";
 
@@ -11,10 +16,11 @@ type StartFlags = FlagsOf<"up"> & Partial<Pick<FlagsOf<"recover">, "until" | "un
 function restorePointOf({ until, undo = [], archive }: StartFlags): Pick<StartContext, "untilMs" | "undo"> {
   if (until === undefined && undo.length === 0) return {};
   // A history's id marks it as a test copy, which also matters when the operator goes back to another history's end.
-  if (until === undefined && undoWords(undo).every(isHistoryId)) return { undo };
+  if (until === undefined && undoWords(undo).every((word) => isHistoryId(word) || word === writeOffsGroup))
+    return { undo };
   if (until === undefined)
     throw usageFailure(
-      "--undo needs --until, unless it names a history's id.",
+      "--undo needs --until, unless it names write-offs or a history's id.",
       "Give the time just before the mistake.",
     );
   if (!archive)

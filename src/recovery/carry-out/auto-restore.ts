@@ -24,7 +24,6 @@ import {
 } from "../../storage/archive/shipping/local-notes.ts";
 import { withProgress } from "../sources/restore-progress.ts";
 import type { StartContext } from "../survey/start-context.ts";
-import { noteStart } from "./record-start.ts";
 import { requireArchivedMarketStopped } from "./require-stopped.ts";
 import { type RestoreTarget, restoreInto } from "./restore-market.ts";
 import { openSource } from "./restore-source.ts";
@@ -67,8 +66,6 @@ export async function autoRestore(
         "Compare the orders with your payments, and resume keys, sales and webhooks (docs/operate/backups.md).",
     });
     await restoreInto({ ...target, directory: data }, source, output);
-    // The market is complete, so a failed note must not fail the start.
-    await noteStart(data, start.location, start.ignored).catch(() => {});
   }).catch((error: unknown) => {
     if (!(error instanceof ArchiveFailure)) throw error;
     const problem = `--auto-restore cannot read the archive ${start.location}: ${error.message}`;

@@ -17,9 +17,7 @@ import {
   writeSuccessor,
 } from "../../processes/supervisor/data-directory/successor.ts";
 import { forgetHosts } from "../../processes/supervisor/hosts/shared-market.ts";
-import { withdrawChangeWarnings } from "../../storage/archive/comparison/other-changes.ts";
-import { writeAcceptedLoss } from "../../storage/archive/shipping/accepted.ts";
-import { deleteArchiveNotes, openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
+import { deleteArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import type { Choice } from "../plan/choices.ts";
 import { type Say, withProgress } from "../sources/restore-progress.ts";
 import { storeAccepted } from "../survey/accepted-losses.ts";
@@ -94,21 +92,12 @@ async function goOnWithoutRestore(
   survey: Survey,
   say: Say,
 ): Promise<void> {
-  const { start: settings, facts, findings, losses: lostDatabases } = survey;
+  const { start: settings, facts, losses: lostDatabases } = survey;
   const marketId = survey.cluster?.file.cluster;
   if (lostDatabases !== undefined && facts.log === "embedded") await rebuildLostDatabases(survey, say);
   // The registered hosts of a lost market would keep a new market from being created.
   if (action === "create" && settings.engineUrl !== undefined) await forgetHosts(settings.engineUrl);
-  // Store the decision twice: `storeAccepted` for the next start, and the notes for a running host, which takes only ends.
   await storeAccepted(settings, marketId, givenUp);
-  const notes = openArchiveNotes(settings.data);
-  const acceptedEnds = facts.histories
-    .flatMap(({ ends = [] }) => ends)
-    .filter((end) => givenUp.includes(end));
-  for (const [historyId = "", lastLogIndex] of acceptedEnds.map((end) => end.split("@")))
-    await writeAcceptedLoss(notes, historyId, Number(lastLogIndex));
-  // End the warnings about changes that are now given up.
-  await withdrawChangeWarnings(notes, findings, givenUp);
   // The current directory has a pointer only if that leads to no market. It would keep the chosen market from starting.
   removeSuccessor(settings.data);
 }

@@ -71,11 +71,13 @@ async function applyPlan(restored: ReplayedMarket, plan: RestorePlan): Promise<R
   const erasureCommands = await repeatErasures(restored, carried.erasures);
   // Writing off the shipped units of dropped orders may require freeing reserved units first. Pause the offers to waiting
   // lists meanwhile, so that they do not take those units. The market makes any postponed offers when it starts.
-  const pausesOffers = carried.changes.length + dropped.parcels.length > 0 && mayMakeOffers(restored.market);
+  const pausesOffers =
+    carried.changes.length + carried.writeOffs.length + dropped.parcels.length > 0 &&
+    mayMakeOffers(restored.market);
   if (pausesOffers) await applyRestoreCommand(restored, { kind: "set-offers", isPaused: true });
   const changeResults = await carryOverChanges(restored, carried.changes);
   // The write-off follows the repeated cancellations, because a dropped order may have bought units that they free.
-  const writtenOff = await writeOffParcels(restored, dropped, changeResults);
+  const writtenOff = await writeOffParcels(restored, plan, changeResults);
   if (pausesOffers) await applyRestoreCommand(restored, { kind: "set-offers", isPaused: false });
   // A client's retry must not place a dropped order again that was already shipped or refunded.
   await refuseShippedRequests(restored, [...dropped.parcels, ...dropped.refunds]);

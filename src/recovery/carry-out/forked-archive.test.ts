@@ -60,7 +60,7 @@ async function setUp(t: TestContext) {
   };
   const missing = async (shop: ForkingShop, ...ignored: string[]) =>
     (await objections(shop, ...ignored)).map(({ verdict }) =>
-      verdict.kind === "missing" ? verdict.sales.orders : verdict.kind,
+      verdict.kind === "missing" ? verdict.changes.orders : verdict.kind,
     );
   const restoredOrders = async (path: string): Promise<number> => {
     const source = await openSource(path, { data: location, until: undefined }, output);

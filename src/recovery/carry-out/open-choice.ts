@@ -19,7 +19,7 @@ import { type NamedHistory, readArchivedOrigin } from "../../storage/archive/rea
 import type { ArchivedMarket } from "../../storage/archive/reading/replay.ts";
 import type { ServedHistory } from "../carry-over/given-up-history.ts";
 import { type Choice, readsWholeLog, sourceOf } from "../plan/choices.ts";
-import { isLocal } from "../plan/queries.ts";
+import { isLocal, writeOffsGroup } from "../plan/queries.ts";
 import { listUncarriedSources } from "../plan/uncarried-sources.ts";
 import { refuseUnreadable } from "../report/restore-problems.ts";
 import type { RestoreOutput } from "../sources/restore-progress.ts";
@@ -46,24 +46,23 @@ export async function openChoice(
   removeScratch();
   try {
     const served = await openServed(choice, survey, scratch, output);
-    // A backup is enough, unless changes of `served` must be repeated: only a restore from an archive can do that.
-    const write = served ? writeAsArchive : writeAsBackup;
     const path = isLocal(chosen)
-      ? await write(await openLocalSource(chosen, survey, scratch, output.say))
+      ? await writeAsBackup(await openLocalSource(chosen, survey, scratch, output.say))
       : chosen;
     const options = {
       data: directory,
       until,
-      undo: start.undo ?? [],
-      isTemporary: isLocal(chosen),
+      // Whoever goes back asks for the stock of that time or history, perhaps because a write-off was the mistake.
+      undo: [
+        ...(start.undo ?? []),
+        ...(goesBack(choice) || choice.untilMs !== undefined ? [writeOffsGroup] : []),
+      ],
       hasWholeLog: readsWholeLog(choice, facts),
       notesLocation: start.location ?? outerDataDirectory(start.data),
     };
     const servedEarlier = await openServedEarlier(choice, survey, output);
-    // A restore from an archive lists the sales that it lacks of that archive's other histories. A temporary archive has no
-    // other histories, so pass in those of the real one.
-    const isTemporaryArchive = isLocal(chosen) && served !== undefined;
-    const toCompare = isTemporaryArchive ? await openHistoriesToCompare(choice, survey) : [];
+    // A restore from the archive finds the histories to compare by itself.
+    const toCompare = isLocal(chosen) && served ? await openHistoriesToCompare(choice, survey) : [];
     const opened = await openSource(path, { ...options, served, servedEarlier, forked: toCompare }, output);
     // A copy of the market may have given the same order numbers to real customers, unless `served` says who had those.
     const copyMayHaveUsedNumbers = opened.mayReuseNumbers === true && !served;
@@ -78,13 +77,19 @@ export async function openChoice(
   }
 }
 
+async function openHistory(id: string, location: string): Promise<NamedHistory> {
+  const archive = await findArchivedMarket(location);
+  const { restorations = [] } = (await readArchivedOrigin(archive.objects)) ?? {};
+  return { ...archive, id, location, restorations };
+}
+
 /** Opens the histories with sales that the restore cannot repeat, so that it can list them. */
 async function openHistoriesToCompare(choice: Choice, { facts }: Survey): Promise<NamedHistory[]> {
   // "others" are the sales other than orders, such as shipments and refunds.
   const unrepeated = listUncarriedSources(choice, facts, ["orders", "others"]);
   const opened: NamedHistory[] = [];
   for (const { id, location } of facts.histories)
-    if (unrepeated.includes(location)) opened.push({ ...(await findArchivedMarket(location)), id, location });
+    if (unrepeated.includes(location)) opened.push(await openHistory(id, location));
   return opened;
 }
 
@@ -144,20 +149,16 @@ function archivedLocationOf(source: string, { facts }: Survey): string | undefin
 }
 
 /**
- * Opens the histories that served customers before `served` did (B in the example at the top). Even an empty list differs
- * from `undefined`. With a list, the restore also searches its state for the names of erased customers, besides repeating
- * the erasure commands, and takes over the decisions of `served` to go on without other histories.
+ * Opens the histories that served customers before `served` did (B in the example at the top).
  */
 async function openServedEarlier(
   choice: Choice,
   survey: Survey,
   { progress }: RestoreOutput,
-): Promise<readonly NamedHistory[] | undefined> {
+): Promise<readonly NamedHistory[]> {
   const { protects, served } = choice;
   const { histories } = survey.facts;
-  // The market has all sales of an *undecided* history, but may lack its erasures, so those need the search by name.
-  const isServedUndecided = histories.some((each) => each.isUndecided && each.location === served);
-  if (protects === undefined) return isServedUndecided ? [] : undefined;
+  if (protects === undefined) return [];
   const alreadyRead = [sourceOf(choice), served].map(
     (source) => source && archivedLocationOf(source, survey),
   );
@@ -165,8 +166,7 @@ async function openServedEarlier(
   for (const { id, location } of histories) {
     if (!protects.includes(location) || alreadyRead.includes(location)) continue;
     const refuse = (error: Error): never => refuseUnreadable({ id, location }, error);
-    const archive = await findArchivedMarket(location).catch(refuse);
-    opened.push({ ...progress.trackArchive(archive), id, location });
+    opened.push(progress.trackArchive(await openHistory(id, location).catch(refuse)));
   }
   return opened;
 }

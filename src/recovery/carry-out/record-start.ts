@@ -1,11 +1,10 @@
 /**
  * At a start that restores nothing, stores the *findings*: how each archived *history* (one sequence of changes) compared
  * with this market. It also stores the values of `--ignore-archived`, by which the operator *accepts* that the market lacks
- * a history's *sales* (orders, shipments, refunds and the like): all of them (`ID`), or those up to a log index (`ID@INDEX`).
+ * a history's changes: all of them (`ID`), or those up to a log index (`ID@INDEX`).
  */
 
 import { writeStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
-import { changeWarning, withdrawChangeWarnings } from "../../storage/archive/comparison/other-changes.ts";
 import { recordFinding, warningForFinding } from "../../storage/archive/comparison/record-findings.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
 import {
@@ -45,30 +44,26 @@ export async function recordStart(
   try {
     const isStart = true;
     for (const finding of findings) await recordFinding({ notes, location }, finding, isStart);
-    // End the warnings about missing changes that the operator now ignores.
-    await withdrawChangeWarnings(notes, findings, ignored);
-    await noteStart(start.data, location, ignored);
+    await writeStartNote(notes, {
+      location,
+      ignored,
+      data: start.data,
+      filesId: await renewFilesId(start.data),
+    });
   } catch (error) {
     if (!(error instanceof ArchiveFailure)) throw error;
     // Normally the replicas print the warnings, from the notes. Without notes, they must be printed here.
     warn(
       `The data was compared with the archive, but the result cannot be saved in the data directory: ${error.message}.`,
     );
-    // `changeWarning` words missing changes such as prices, and `warningForFinding` every other problem.
-    const warnings = findings.flatMap((each) => changeWarning(each) ?? warningForFinding(each) ?? []);
+    const warnings = findings.flatMap((each) => warningForFinding(each) ?? []);
     for (const { title, meaning } of warnings) warn(`The archive ${title}. ${meaning}`);
   }
 }
 
-/** Tells `doctor` and the next start which archive and which files this start has used. Rejects with `ArchiveFailure`. */
-export async function noteStart(data: string, location: string, ignored: readonly string[]): Promise<void> {
-  const filesId = await renewFilesId(data);
-  await writeStartNote(openArchiveNotes(data), { location, ignored, data, filesId });
-}
-
 /**
  * Returns this start's `--ignore-archived` values as `ID@INDEX`. A bare `ID` gets the index that the history has reached.
- * Only these values are stored, so once the flag is removed, the history's sales after that index stop a start again.
+ * Only these values are stored, so once the flag is removed, the history's changes after that index stop a start again.
  */
 function lossesAcceptedByFlags({ start: { ignored: flagValues }, findings }: Survey): readonly string[] {
   const withIndex = flagValues.filter((value) => /^\w+@\d+$/.test(value));

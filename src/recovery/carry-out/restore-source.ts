@@ -13,13 +13,13 @@ import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/
 import { printOverBar } from "../../lib/command-line/progress.ts";
 import { parseUntilFlag } from "../../lib/command-line/time-flag.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
-import { logIndex, term } from "../../lib/units.ts";
 import { marketState } from "../../market/state/market.ts";
 import {
   describeSpans,
   lastArchivedIndex,
   restorableSpans,
 } from "../../storage/archive/maintenance/inventory.ts";
+import { DirectoryObjects } from "../../storage/archive/objects/directory-objects.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import {
   findArchivedMarket,
@@ -31,9 +31,8 @@ import { findRelatedHistories } from "../../storage/archive/reading/related-hist
 import type { ArchivedMarket } from "../../storage/archive/reading/replay.ts";
 import { readAcceptedLosses } from "../../storage/archive/shipping/accepted.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
-import { fillStore } from "../../storage/backup/restore.ts";
 import type { FilledStoreState } from "../../storage/backup/restored-replicas.ts";
-import { newRestoration } from "../../storage/backup/restored-state.ts";
+import { restoredAtMs } from "../../storage/backup/restored-state.ts";
 import type { Store } from "../../storage/store/port.ts";
 import { parseUndoFlag } from "../carry-over/undo-flag.ts";
 import { planRestore } from "../plan/restore-plan.ts";
@@ -49,6 +48,7 @@ import { findStartingCopy, replayToRestorePoint, untilNewest } from "../sources/
 import { createFullDiskNotifier, type RestoreOutput } from "../sources/restore-progress.ts";
 import { type ArchiveRestore, surveyRestorePoint } from "../survey/survey-restore.ts";
 import { fillFromArchive } from "./fill-from-archive.ts";
+import { findLaterHistories, mayHaveServed } from "./later-histories.ts";
 import { skipLostNumbers } from "./skip-lost-numbers.ts";
 
 /** `check` verifies the source, and `fill` loads it into a store. A summary is printed, and damage throws `CommandFailure`. */
@@ -69,10 +69,9 @@ export interface RestoreSource {
 
 /**
  * Only `recover` sets these. The restore repeats the erasures of `served`, the history that had real customers last, and of
- * `servedEarlier`, which had them before. It only lists the missing sales of the histories in `forked`. `isTemporary` says
- * that the archive was written only for this restore, from the local database or log.
+ * `servedEarlier`, which had them before. It only lists the missing sales of the histories in `forked`.
  */
-type RecoverOptions = Pick<ArchiveRestore, "served" | "servedEarlier" | "isTemporary" | "forked"> & {
+type RecoverOptions = Pick<ArchiveRestore, "served" | "servedEarlier" | "forked"> & {
   /** Whether the source or `served` is the market's log, with every acknowledged order. */
   readonly hasWholeLog?: boolean;
   /** Where restores leave their notes. The default is beside the source, which does not suit a temporary one. */
@@ -85,6 +84,8 @@ type SourceFlags = RecoverOptions & {
   readonly until: string | undefined;
   readonly check?: boolean;
   readonly staging?: boolean;
+  /** The archive that has what a backup file's market did later. */
+  readonly archive?: string | undefined;
   readonly undo?: readonly string[];
 };
 
@@ -107,33 +108,78 @@ export async function openSource(
 
 function openFileOrArchive(path: string, flags: SourceFlags, output: RestoreOutput): Promise<RestoreSource> {
   if (isArchiveLocation(path)) return openArchiveSource(path, flags, output);
-  if (flags.until === undefined && !flags.undo?.length) return openBackupFileSource(path, output);
+  if (flags.until === undefined) return openBackupFileSource(path, flags, output);
   throw usageFailure(
-    `${flags.until === undefined ? "--undo" : "--until"} needs an archive, but ${path} is not a directory or a URL.`,
+    `--until needs an archive, but ${path} is not a directory or a URL.`,
     "Give the directory or URL that was passed to `up --archive`.",
   );
 }
 
+/** The options that a restore has whatever its source is. */
+function commonOptions(
+  { data, until, undo = [], served, servedEarlier, forked = [] }: SourceFlags,
+  { say }: RestoreOutput,
+) {
+  const directory = resolve(data);
+  const warn = (line: string): void => say(`Warning: ${line}`);
+  return {
+    ...{ directory, scratch: join(directory, "newest.tmp"), onFull: createFullDiskNotifier(directory) },
+    ...{ served, servedEarlier, forked, warn, refuseUnreadable },
+    untilMs: until === undefined ? untilNewest : parseUntilFlag(until),
+    undo: parseUndoFlag(undo),
+    onWarning: (warning: RestoreWarning): void => warn(describeWarning(warning)),
+  };
+}
+
+/** Fills the store, and writes the files for the operator. `report` says what was repeated and what was dropped. */
+async function fillAndReport(restore: ArchiveRestore & { readonly directory: string }, store: Store) {
+  const dropped = new DroppedHistoryWriter(restore.directory, restore.copy.backup.state.definition);
+  const { plan, outcome, ...filled } = await fillFromArchive({ ...restore, dropped }, store);
+  const carriedText = await reportCarriedOver(restore.directory, plan, outcome);
+  return { filled, plan, report: keptCommandsLine(plan, outcome) + dropped.summary + carriedText };
+}
+
+/** A backup file is restored like an archive that has one full copy and no log. */
 async function openBackupFileSource(
   path: string,
-  { print, progress }: RestoreOutput,
+  flags: SourceFlags,
+  output: RestoreOutput,
 ): Promise<RestoreSource> {
+  const { print, progress } = output;
+  const options = commonOptions(flags, output);
   const { file, backup } = await openBackupFile(path, progress);
   const { origin, contents, state } = backup;
   print(describeState(origin, state, `begun       ${origin.begun}\n`, contents.cancellations));
+  const copy = {
+    ...{
+      folder: path,
+      keys: [],
+      index: contents.index,
+      atMs: state.counters.time,
+      bytes: (await file.stat()).size,
+    },
+    file: progress.trackFile(file, "restoring"),
+  };
+  const archive = {
+    objects: new DirectoryObjects(path),
+    inventory: { copies: [copy], unfinished: [], segments: [] },
+  };
+  const search =
+    flags.archive && findLaterHistories(flags.archive, { file: copy, origin }, options.undo, output);
+  const later = search
+    ? await search.catch((error: unknown) => file.close().then(() => Promise.reject(error)))
+    : {};
+  const { id: servedId, lastIndex = 0 } = later.served?.archived ?? {};
   return {
     origin,
-    lastIndexOf: async (marketId) => (marketId === origin.cluster ? contents.index : 0),
+    lastIndexOf: async (id) =>
+      Math.max(id === origin.cluster ? contents.index : 0, id === servedId ? lastIndex : 0),
     check: () => Promise.resolve(),
     async fill(store) {
-      // `accepted` names the archived histories that the market goes on without. A backup file knows of none.
-      const restoration = { ...newRestoration(state.counters), accepted: {} };
-      const base = { index: logIndex(contents.index), term: term(contents.term) };
-      return {
-        state: await fillStore(progress.trackFile(file, "restoring"), backup, restoration, store),
-        base,
-        restoration,
-      };
+      const restore = { ...options, ...later, archive, source: origin, copy: { copy, backup } };
+      const { filled, report } = await fillAndReport(restore, store);
+      if (report !== "") print(report);
+      return filled;
     },
     close: () => file.close(),
   };
@@ -143,25 +189,22 @@ const newFullCopyAdvice = `If the market still runs, ${quoteCommand("archive", "
 
 async function openArchiveSource(
   location: string,
-  { until, data, check, undo = [], served, servedEarlier, isTemporary, forked = [] }: SourceFlags,
-  { print, say, progress }: RestoreOutput,
+  flags: SourceFlags,
+  output: RestoreOutput,
 ): Promise<RestoreSource> {
-  const warn = (line: string): void => say(`Warning: ${line}`);
-  const untilMs = until === undefined ? untilNewest : parseUntilFlag(until);
-  const wantsNewestState = untilMs === untilNewest;
+  const { print, progress } = output;
   const showProgress = progress.trackArchive.bind(progress);
-  const archive = showProgress(await findArchivedMarket(location));
-  const directory = resolve(data);
-  const changesNotToRepeat = parseUndoFlag(undo);
-  const scratchSpace = { scratch: join(directory, "newest.tmp"), onFull: createFullDiskNotifier(directory) };
-  const replayOptions = { archive, untilMs, warn, ...scratchSpace };
+  const replayOptions = {
+    ...commonOptions(flags, output),
+    archive: showProgress(await findArchivedMarket(location)),
+  };
+  const { archive, untilMs, warn } = replayOptions;
   // Only `--check` reads every object, so only then do the printed time spans show the gaps that damage causes.
-  const damageByKey = check ? await findArchiveDamage(archive) : undefined;
-  // The operator cannot restore a temporary archive again, so its time spans are of no use.
-  if (!isTemporary) for (const line of describeRestorableTimes(archive, damageByKey)) print(`${line}\n`);
+  const damageByKey = flags.check ? await findArchiveDamage(archive) : undefined;
+  for (const line of describeRestorableTimes(archive, damageByKey)) print(`${line}\n`);
   /** Rethrows with the advice to take a new full copy, which can make only the newest state restorable. */
   const adviseCopy = (error: unknown): never => {
-    if (!(error instanceof CommandFailure) || !wantsNewestState) throw error;
+    if (!(error instanceof CommandFailure) || untilMs !== untilNewest) throw error;
     throw new CommandFailure(error.exitCode, error.message, [newFullCopyAdvice, ...error.advice]);
   };
   const startingCopy = await findStartingCopy(replayOptions).catch(adviseCopy);
@@ -174,18 +217,7 @@ async function openArchiveSource(
       "The archive's market.json is missing or damaged, so the restored market may not know your current BAZAAR_TOKEN. If you have set or changed that variable since the archive's full copy, set it when you start the restored market.",
     );
   const origin = { ...originOfCopy, ...(currentMetadata ?? (tokenHash && { tokenHash })) };
-  const onWarning = (warning: RestoreWarning): void => warn(describeWarning(warning));
-  const options = {
-    ...replayOptions,
-    undo: changesNotToRepeat,
-    served,
-    servedEarlier,
-    isTemporary,
-    source: origin,
-    copy: startingCopy,
-    onWarning,
-    refuseUnreadable,
-  };
+  const options = { ...replayOptions, source: origin, copy: startingCopy };
   return {
     origin,
     mayReuseNumbers: archive.timeline !== undefined,
@@ -217,22 +249,21 @@ async function openArchiveSource(
       );
     },
     async fill(store) {
-      const droppedWriter = new DroppedHistoryWriter(directory, backup.state.definition);
       // For each history, the log index up to which the operator has already decided to go on without it.
       const accepted = await readAcceptedLosses(archive.objects);
       // `served` is read separately, so the search leaves it out.
-      const servedId = served?.archived?.id;
-      const found = await findRelatedHistories(location, origin, accepted, warn, servedId);
-      const histories = {
-        related: found.related.map(showProgress),
-        forked: [...forked, ...found.forked].map(showProgress),
-      };
-      const fillOptions = { ...options, ...histories, accepted, dropped: droppedWriter };
-      const { plan, outcome, ...filled } = await fillFromArchive(fillOptions, store);
-      const carriedText = await reportCarriedOver(directory, plan, outcome);
-      // A temporary archive was written just now, so show the state's own time instead of the archive's.
-      const summary = describePlan(plan, filled.state, isTemporary ? filled.state.counters.time : undefined);
-      print(summary + keptCommandsLine(plan, outcome) + droppedWriter.summary + carriedText);
+      const except = flags.served?.archived?.id;
+      const found = await findRelatedHistories(location, origin, { accepted, warn, except });
+      const [related, forked] = [found.related.map(showProgress), found.forked.map(showProgress)];
+      // `--until` gives up the markets that were restored after its time. Only a choice of `recover` says who served.
+      const servedEarlier =
+        flags.servedEarlier ??
+        related
+          .filter(({ restorations }) => restorations.some((each) => restoredAtMs(each) > untilMs))
+          .filter(mayHaveServed(options.undo, accepted));
+      const restore = { ...options, related, forked, servedEarlier, accepted };
+      const { filled, plan, report } = await fillAndReport(restore, store);
+      print(describePlan(plan, filled.state) + report);
       return filled;
     },
   };

@@ -6,10 +6,18 @@
  */
 
 import { type Position, position } from "../../lib/units.ts";
+import type { Restoration } from "../../protocol/restoration.ts";
 import { readEntriesAfter } from "../../storage/archive/reading/later-entries.ts";
-import { lastSharedPosition, readChangesAfter } from "../../storage/archive/reading/newest-state.ts";
+import {
+  lastSharedPosition,
+  readChangesAfter,
+  timeOfChange,
+} from "../../storage/archive/reading/newest-state.ts";
 import type { ArchivedMarket, ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import type { RestoreWarning } from "../plan/restore-warning.ts";
+
+/** `restorations` are the restores that led to the history, oldest first. */
+export type ArchivedHistory = ArchivedMarket & { readonly restorations: readonly Restoration[] };
 
 export interface ComparedStates<Newest = ReplayedMarket> {
   /** The state that is restored. */
@@ -20,18 +28,12 @@ export interface ComparedStates<Newest = ReplayedMarket> {
 }
 
 export interface Fork {
-  /** The last change that both histories have. They may also share later commands that the feed does not show. */
+  /** Both histories have the commands up to this one. They may also share later ones that the feed does not show. */
   readonly position: Position;
   /** The given-up history's archived entries after this index come after the fork. */
   readonly index: number;
   /** The restored state's orders from this number on were placed after the fork. */
   readonly nextOrder: number;
-}
-
-/** The time of the change at this position, if there is one. */
-async function timeOfChange(state: ReplayedMarket, changePosition: number): Promise<number | undefined> {
-  const { value: row } = await readChangesAfter(state, position(Math.max(0, changePosition - 1))).next();
-  return row?.position === changePosition ? row.at : undefined;
 }
 
 /** The position of the last change that both histories have, which is known to be at most `positionMax`. */
@@ -47,7 +49,7 @@ export async function findForkPosition(
 
 /** `newest` is the newest state of `givenUp`. Returns `undefined` if that history merely continues `atRestorePoint`. */
 export async function findFork(
-  givenUp: ArchivedMarket,
+  givenUp: ArchivedHistory,
   atRestorePoint: ReplayedMarket,
   newest: ReplayedMarket,
 ): Promise<Fork | undefined> {
@@ -63,7 +65,21 @@ export async function findFork(
   if (includesRestorePoint && !hasOwnChanges) return undefined;
   const [firstOwnOrder] = orders;
   const nextOrder = firstOwnOrder ?? atRestorePoint.market.nextOrder;
-  return { position: forkPosition, index: forkIndex, nextOrder };
+  // The feed does not show a new webhook, for example. Such commands are shared as far as the restore that began `givenUp`
+  // kept them, or else if its log does not contradict that.
+  const restoration = givenUp.restorations.find(({ backupPosition }) => backupPosition >= forkPosition);
+  const sharedMax =
+    restoration?.backupPosition ?? (lastEntryMs === undefined ? newest.market.position : forkPosition);
+  const ends = [
+    await lastBeforeNextChange(atRestorePoint, forkPosition),
+    await lastBeforeNextChange(newest, forkPosition),
+  ];
+  return { position: position(Math.min(sharedMax, ...ends)), index: forkIndex, nextOrder };
+}
+
+async function lastBeforeNextChange(state: ReplayedMarket, after: Position): Promise<number> {
+  const { value: next } = await readChangesAfter(state, after).next();
+  return next === undefined ? state.market.position : next.position - 1;
 }
 
 /**
@@ -92,18 +108,14 @@ async function locateForkInLog(
   return { forkIndex: forkIndex ?? searchAfterIndex, lastEntryMs };
 }
 
-/**
- * Lists what a restore cannot put right after a fork. If B erased Ann, B's command lists only the orders that B knew. It
- * misses those that she placed in A after the fork, unless the restore also searches for the customer's name (`erasesByName`).
- */
-export async function forkWarnings(states: ComparedStates, erasesByName: boolean): Promise<RestoreWarning[]> {
+/** Lists what a restore cannot put right after a fork. */
+export async function forkWarnings(states: ComparedStates): Promise<RestoreWarning[]> {
   const kept = await summarizeAfter(states.atRestorePoint, states.forkPosition);
   const lost = await summarizeAfter(states.newest, states.forkPosition);
   const numbers = [...kept.orders].filter((number) => lost.orders.has(number));
   const warnings: RestoreWarning[] = [];
   if (kept.kinds.size > 0) warnings.push({ kind: "feed-forked", position: states.forkPosition });
   if (numbers.length > 0) warnings.push({ kind: "order-numbers-reused", numbers });
-  if (!erasesByName && lost.kinds.has("customer-erased")) warnings.push({ kind: "erasures-after-fork" });
   return warnings;
 }
 

@@ -14,7 +14,7 @@ import { type OrderNumber, type Position, position } from "../../lib/units.ts";
 import { countUnits, unitsByLine } from "../../market/changes/order-units.ts";
 import { grandTotal, refundedTotal } from "../../market/money/order-amounts.ts";
 import type { Restoration } from "../../protocol/restoration.ts";
-import { classifyCommandsAfter, positionAfterEntry } from "../../storage/archive/comparison/missing-sales.ts";
+import { findRequestsAfter, positionAfterEntry } from "../../storage/archive/comparison/missing-changes.ts";
 import { lastCommonIndex } from "../../storage/archive/comparison/shared-history.ts";
 import {
   inspectNewestState,
@@ -67,9 +67,7 @@ export async function compareForkedHistories(
       const forkIndex = await lastSharedIndex(history, source);
       if (forkIndex > 0) {
         forkIndexes[id] = forkIndex;
-        // Skip the replay if the history has no orders, shipments, refunds or the like after the fork.
-        const hasNoOwnSales = (await classifyCommandsAfter(history, forkIndex)) === "harmless";
-        if (hasNoOwnSales) continue;
+        if ((await findRequestsAfter(history, forkIndex)) === "none") continue;
       }
       // Orders up to this index need no listing: the source or `served` has them too, or an earlier restore `accepted`
       // their loss. If that restore has listed later orders too, they are listed a second time.

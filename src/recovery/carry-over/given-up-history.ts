@@ -8,11 +8,10 @@
  * What the restore repeats of B depends on whether B *served* real customers, which only the operator can say:
  * - `readRelatedMarket`: B may be a test copy. Reads its shipments, refunds and the like, the order numbers and item ids that
  *   it used, and the payments that it refused, which must stay refused.
- * - `readServedHistory`: B served last. Reads all that, its erasures of customers, and its access settings, keys and webhooks.
+ * - `readServedHistory`: B served last. Reads all that, its erasures and write-offs, and its access settings, keys and webhooks.
  * - `readEarlierHistory`: B served, and then another history did. Reads only B's erasures, revoked keys and removed webhooks.
  */
 
-import type { Restoration } from "../../protocol/restoration.ts";
 import { lastArchivedIndex } from "../../storage/archive/maintenance/inventory.ts";
 import {
   type NewestState,
@@ -21,14 +20,21 @@ import {
 } from "../../storage/archive/reading/newest-state.ts";
 import { accountedForPositionRanges } from "../../storage/archive/reading/position-ranges.ts";
 import type { NamedHistory, RelatedHistory } from "../../storage/archive/reading/related-histories.ts";
-import type { ArchivedMarket, ReplayedMarket } from "../../storage/archive/reading/replay.ts";
+import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import { reviewRelatedMarket } from "../plan/planned-changes.ts";
 import type { AccessAndErasures, GivenUpHistory, RelatedMarket } from "../plan/restore-facts.ts";
 import type { RestoreWarning } from "../plan/restore-warning.ts";
 import { findDroppedParcels } from "./dropped-parcels.ts";
 import { findDroppedPayments } from "./dropped-payments.ts";
 import { findErasures } from "./erasures.ts";
-import { type ComparedStates, findFork, findForkPosition, forkWarnings, summarizeAfter } from "./fork.ts";
+import {
+  type ArchivedHistory,
+  type ComparedStates,
+  findFork,
+  findForkPosition,
+  forkWarnings,
+  summarizeAfter,
+} from "./fork.ts";
 import { findLaterChanges, findRequestsBeyondDamage } from "./later-changes.ts";
 import {
   collectAccessCommands,
@@ -37,6 +43,7 @@ import {
   itemsHiddenLater,
   scanGivenUpHistory,
 } from "./protecting-commands.ts";
+import { findStockEdits } from "./stock-edits.ts";
 import { findUsedNumbers } from "./used-numbers.ts";
 
 export interface HistoryReadOptions extends ScratchOptions {
@@ -47,17 +54,11 @@ export interface HistoryReadOptions extends ScratchOptions {
   refuseUnreadable(history: NamedHistory, error: Error): never;
   /** What the operator chose not to carry over (`--undo`): groups of changes, order numbers, and ids of other markets. */
   readonly undo: ReadonlySet<string>;
-  /**
-   * The histories for `readEarlierHistory`. With any list, even an empty one, the restore not only repeats erasure commands,
-   * but also searches its state for the erased customers' names.
-   */
+  /** The histories for `readEarlierHistory`. */
   readonly servedEarlier?: readonly NamedHistory[] | undefined;
   /** A writer that lists the given-up changes in files for the operator. */
   readonly dropped?: DroppedHistorySink | undefined;
 }
-
-/** `restorations` are the restores that led to the history, oldest first. */
-type ArchivedHistory = ArchivedMarket & { readonly restorations: readonly Restoration[] };
 
 export interface ServedHistory extends ArchivedHistory {
   /** The history's id and end in the market's archive, if archived. The log or the disk may have later entries. */
@@ -116,7 +117,6 @@ export function readServedHistory(
   history: ServedHistory,
 ): Promise<GivenUpHistory> {
   const { warn, onWarning, dropped: droppedWriter } = options;
-  const erasesByName = options.servedEarlier !== undefined;
   let forkPosition = atRestorePoint.market.position;
   const read = async (newest: NewestState): Promise<GivenUpHistory> => {
     const { problem, atMs } = newest;
@@ -127,13 +127,16 @@ export function readServedHistory(
     const fork = foundFork && { ...foundFork, warn };
     forkPosition = fork?.position ?? forkPosition;
     const states = { atRestorePoint, newest, forkPosition };
-    for (const warning of fork ? await forkWarnings(states, erasesByName) : []) onWarning(warning);
-    const orderFacts = await readOrderFacts(history, states);
+    for (const warning of fork ? await forkWarnings(states) : []) onWarning(warning);
+    const orderFacts = {
+      ...(await readOrderFacts(history, states)),
+      stockEdits: await findStockEdits(states),
+    };
     const access = collectAccessCommands(atRestorePoint.market, newest.market, fork);
     const hasChangedAccess =
       !!fork && (await summarizeAfter(newest, forkPosition)).kinds.has("access-changed");
     // B's command to erase Ann misses an order that she placed in A after the fork. `erasures` find that order by her name.
-    const erasures = fork && erasesByName ? await findErasures(history, states, fork) : [];
+    const erasures = fork ? await findErasures(history, states, fork) : [];
     // `commands` repeat the erasure commands and the refusals of payments. The scan may also erase customers (but no items)
     // from `newest`, so the orders and erasures had to be read first.
     const { commands, hasLogGap } = await scanGivenUpHistory(history, states, droppedWriter, fork);

@@ -55,7 +55,7 @@ export async function readPurchase(
  */
 export async function orderSurvivesRestore(
   restored: ReplayedMarket,
-  { order }: OrderState,
+  { order }: Pick<OrderState, "order">,
 ): Promise<boolean> {
   if (!hasOrder(restored.market, order.number)) return false;
   const [kept] = await restored.store.ordersNumbered([order.number]);

@@ -1,5 +1,6 @@
 /**
  * Writes off the units that were shipped for orders that a restore drops, so that nobody can buy those units again.
+ * The write-offs that a given-up history made itself are repeated in the same way.
  *
  * If a hold became such an order, that hold is always ended. The units are then taken in five steps, from:
  * 1. the free stock at the parcel's locations;
@@ -22,30 +23,29 @@ import {
 } from "../../app/reserved-stock.ts";
 import { schema } from "../../app/schema.ts";
 import type { ItemId } from "../../lib/units.ts";
+import type { Actor } from "../../market/changes/actor.ts";
 import { defaultLocation, stockAt, stockByLocation } from "../../market/items/item-stock.ts";
 import { itemWithId } from "../../market/state/market.ts";
 import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
-import type {
-  DroppedParcel,
-  DroppedShipping,
-  LaterChange,
-  ShippedUnits,
-  UncarriedChange,
-} from "../plan/later-history.ts";
+import type { DroppedParcel, LaterChange, ShippedUnits, UncarriedChange } from "../plan/later-history.ts";
+import type { RestorePlan } from "../plan/restore-plan.ts";
 import { applyCarriedChange, type CarryOutcomes } from "./carry-changes.ts";
 import { findUnrecordedParcel } from "./dropped-parcels.ts";
 import { applyRestoreCommand, applyRestoreCommands } from "./restore-commands.ts";
 
 export interface WriteOffResult {
+  /** The units of parcels, and those of the given-up history's own write-offs. */
   readonly units: number;
+  readonly repeatedUnits: number;
   readonly endedHolds: number;
   /** The parcels that the operator must check, because steps 1 and 2 did not yield all their units. */
   readonly uncarried: readonly UncarriedChange[];
 }
 
 interface PendingWriteOff extends ShippedUnits {
-  readonly parcel: DroppedParcel;
+  readonly parcel?: DroppedParcel;
+  readonly by: Actor;
   /** How many of the shipped units have not yet been written off. */
   remaining: number;
 }
@@ -64,7 +64,7 @@ interface ReleasableUnits {
  */
 export async function writeOffParcels(
   restored: ReplayedMarket,
-  dropped: DroppedShipping,
+  { dropped, carried }: RestorePlan,
   outcomes: CarryOutcomes,
 ): Promise<WriteOffResult> {
   const { market } = restored;
@@ -74,16 +74,23 @@ export async function writeOffParcels(
     const unrecorded = outcome === "conflict" && (await findUnrecordedParcel(restored, laterChange));
     if (unrecorded) parcels.push(unrecorded);
   }
-  if (parcels.length === 0) return { units: 0, endedHolds: 0, uncarried: [] };
+  if (parcels.length + carried.writeOffs.length === 0)
+    return { units: 0, repeatedUnits: 0, endedHolds: 0, uncarried: [] };
   await applyRestoreCommands(restored, endExpiredHolds(market));
   // This map is live: it shrinks as holds end.
   const active = activeHolds(market);
   const holdsBefore = active.size;
   for (const { hold } of parcels)
     if (hold !== undefined) await applyRestoreCommands(restored, endHold(market, hold));
-  const writeOffs = parcels.flatMap((parcel) =>
-    parcel.parts.map((part) => ({ ...part, parcel, remaining: part.quantity })),
-  );
+  const ofParcels = parcels.flatMap((parcel) => {
+    const by = { note: `Shipped with order ${parcel.order} before a restore` };
+    return parcel.parts.map((part) => ({ ...part, parcel, by, remaining: part.quantity }));
+  });
+  const repeated = carried.writeOffs.map(({ id, units, locations, origin }): PendingWriteOff => {
+    const by = { note: "Removed before a restore", carriedFrom: origin };
+    return { id, locations, by, quantity: -units, remaining: -units };
+  });
+  const writeOffs: readonly PendingWriteOff[] = [...ofParcels, ...repeated];
 
   const abandonedHolds = dropped.abandonedHolds.flatMap((id) => active.get(id) ?? []);
   const abandoned = unitsOfHolds(restored, abandonedHolds, endHold);
@@ -103,12 +110,19 @@ export async function writeOffParcels(
     await writeOffUnits(restored, writeOff, sellingLocations(restored, writeOff.id), byItem.get(writeOff.id));
 
   const uncarried: UncarriedChange[] = [];
-  for (const [{ order, atMs }, parts] of Map.groupBy(unfinished, ({ parcel }) => parcel)) {
+  for (const [parcel, parts] of Map.groupBy(unfinished, (each) => each.parcel)) {
+    if (parcel === undefined) continue;
     const reason = parts.some(({ remaining }) => remaining > 0) ? "not-written-off" : "written-off-elsewhere";
-    uncarried.push({ order, atMs, kind: "order-fulfilled", reason });
+    uncarried.push({ order: parcel.order, atMs: parcel.atMs, kind: "order-fulfilled", reason });
   }
-  const units = writeOffs.reduce((sum, { quantity, remaining }) => sum + quantity - remaining, 0);
-  return { units, endedHolds: holdsBefore - active.size, uncarried };
+  const count = (all: readonly PendingWriteOff[]): number =>
+    all.reduce((sum, { quantity, remaining }) => sum + quantity - remaining, 0);
+  return {
+    units: count(ofParcels),
+    repeatedUnits: count(repeated),
+    endedHolds: holdsBefore - active.size,
+    uncarried,
+  };
 }
 
 /**
@@ -134,10 +148,9 @@ const sellingLocations = ({ market }: ReplayedMarket, id: ItemId): readonly stri
     .map(({ location }) => location);
 
 async function writeOffFreeUnits(restored: ReplayedMarket, writeOff: PendingWriteOff, location: string) {
-  const { id, remaining, parcel } = writeOff;
+  const { id, remaining, by } = writeOff;
   const units = Math.min(remaining, stockAt(itemWithId(restored.market, id), location).quantity);
   if (units === 0) return;
-  const by = { note: `Shipped with order ${parcel.order} before a restore` };
   const command = { kind: "edit-item", item: { kind: "id", id }, location, delta: -units, by };
   if (await applyRestoreCommand(restored, command)) writeOff.remaining -= units;
 }

@@ -128,7 +128,7 @@ test("a point-in-time restore releases a hold whose units were shipped later, ev
     [confirm(1), confirm(2), ship(0, oneUnit)],
   );
   assert.equal(summarizeStock(restored), "7 at default, hold 2");
-  assert.match(restored.restoreOutput, /released +holds whose units were shipped \(1\)/);
+  assert.match(restored.restoreOutput, /released +holds whose units were shipped or removed \(1\)/);
   assert.throws(() => restored.readRestoredFile("archive-notes/warnings/not-carried.json"), /ENOENT/);
 });
 

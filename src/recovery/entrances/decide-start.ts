@@ -5,14 +5,14 @@
  */
 
 import { quoteCommand } from "../../lib/command-to-type.ts";
-import type { OpenedCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { type OpenedCluster, readCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { recoverAdvice } from "../../protocol/recovery-advice.ts";
 import type { RestoreTarget } from "../carry-out/restore-market.ts";
 import { planRecovery } from "../plan/plan.ts";
 import type { StartContext } from "../survey/start-context.ts";
 import { surveySources } from "../survey/survey-sources.ts";
 
-export { isHistoryId, undoWords } from "../plan/queries.ts";
+export { isHistoryId, undoWords, writeOffsGroup } from "../plan/queries.ts";
 export { lostDatabaseAdvice } from "../survey/database-losses.ts";
 export { deploymentOf, type StartContext } from "../survey/start-context.ts";
 
@@ -44,7 +44,9 @@ export async function decideStart(
   if (plan.step === "restore") {
     const { autoRestore } = await import("../carry-out/auto-restore.ts");
     // `survey.ignored` has the values of `--ignore-archived`, both given and stored.
-    return await autoRestore({ ...start, location: archive, ignored: survey.ignored }, target, say);
+    await autoRestore({ ...start, location: archive, ignored: survey.ignored }, target, say);
+    // The newest history may lack the changes of another, if it began while the archive was away.
+    return await decideStart({ ...start, autoRestores: false }, readCluster(start.data, target.log), say);
   }
   // On an engine, the host starts first and rebuilds later, because a peer may send the state faster than a rebuild.
   if (plan.step === "rebuild" && start.engineUrl === undefined) {
@@ -66,7 +68,7 @@ export async function explainStart(
   const startsWithoutSelling = reason === "no-majority" || (start.engineUrl && reason === "log-lost");
   if (reason && (step === "refuse" || startsWithoutSelling))
     return [...(await loadRefusalText()).explainReason(survey, reason), recoverAdvice].join("\n");
-  // Each finding compares the market with one in the archive. "clear" means that no sales of the archived one are missing.
+  // Each finding compares the market with one in the archive. "clear" means that no changes of the archived one are missing.
   const newerRestore = survey.findings.find(
     ({ verdict }) => verdict.kind === "clear" && verdict.isNewerRestore,
   );

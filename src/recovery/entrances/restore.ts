@@ -19,6 +19,7 @@ import { lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";
 import { type RebuildTarget, rebuildDatabases } from "../carry-out/rebuild-database.ts";
 import { type RestoreTarget, restoreInto } from "../carry-out/restore-market.ts";
 import { openSource, type RestoreSource } from "../carry-out/restore-source.ts";
+import { withoutArchiveWarning } from "../report/restore-text.ts";
 import { isArchiveLocation } from "../sources/backup-file.ts";
 import { findHistoryToCheck } from "../sources/history-to-check.ts";
 import { type RestoreOutput, type Say, withProgress } from "../sources/restore-progress.ts";
@@ -36,6 +37,7 @@ interface Flags {
   readonly staging: boolean;
   readonly "keep-log": boolean;
   readonly until: string | undefined;
+  readonly archive?: string | undefined;
   readonly undo: readonly string[];
   readonly orders: string | undefined;
   readonly "host-name": string | undefined;
@@ -69,12 +71,9 @@ async function checkOrRestore(path: string, flags: Flags, output: RestoreOutput)
   const source = await openSource(location, flags, output);
   try {
     if (flags.check) return await source.check().then(() => "");
-    const advice = await createMarket(source, flags, output);
-    if (!isArchiveLocation(path))
-      output.say(
-        `Any customers who were erased after ${source.origin.begun} are in this market again. Erase them again before you resume webhooks (docs/office/erase-a-customer.md).`,
-      );
-    return advice;
+    if (!isArchiveLocation(path) && flags.archive === undefined)
+      output.say(withoutArchiveWarning(source.origin));
+    return await createMarket(source, flags, output);
   } finally {
     await source.close?.();
   }

@@ -9,14 +9,7 @@
 import { hash } from "node:crypto";
 import { countOutcome, restorableSources } from "./count-outcome.ts";
 import type { Count, Facts, Sales } from "./facts.ts";
-import {
-  canContinue,
-  isDisputed,
-  isLocal,
-  isPartlyUnread,
-  undecidedLocations,
-  withoutOptional,
-} from "./queries.ts";
+import { canContinue, isDisputed, isLocal, isPartlyUnread, withoutOptional } from "./queries.ts";
 
 /** `recover --json` prints this type, so the names of its fields cannot change. */
 export interface Choice {
@@ -66,8 +59,8 @@ export const readsWholeLog = (choice: Choice, facts: Facts): boolean =>
   canContinue(facts) &&
   facts.disk !== "ahead-of-log" &&
   !isPartlyUnread(facts) &&
-  // A history that the market has given up shows no loss, unless it still awaits a decision.
-  [...sourcesAheadOf(withoutOptional(facts), "log"), ...undecidedLocations(facts)].length === 0;
+  // A history that the market has given up shows no loss.
+  sourcesAheadOf(withoutOptional(facts), "log").length === 0;
 
 /** Hashes the `terms` to which the operator agrees, so that the id changes when they do. */
 export const choiceId = (action: Choice["action"], ...terms: readonly unknown[]): string =>
@@ -104,7 +97,7 @@ export function offerRestores(facts: Facts): readonly Choice[] {
   ];
 }
 
-export function offerRestore(facts: Facts, source: string, served?: string): Choice {
+function offerRestore(facts: Facts, source: string, served?: string): Choice {
   const action = isLocal(source) ? (`restore-${source}` as const) : "restore-archive";
   const counts = countOutcome(facts, source);
   const servedIfAny = served === undefined ? [] : [served];
@@ -131,17 +124,20 @@ export function offerEarlierTime(facts: Facts): readonly Choice[] {
     const kept = atEnd?.atUntil;
     if (atEnd === undefined || kept === undefined || untilMs === undefined) return [];
     // If the local data continues this history, it served the same customers, and may have sales that are not archived yet.
-    const served = isContinued && local in contents ? local : undefined;
-    const restoreToEnd = offerRestore(facts, location, served);
-    const lost = (kind: keyof Sales): number => restoreToEnd.loses[kind] + (atEnd[kind] - kept[kind]);
-    const isExact = restoreToEnd.loses.isExact && atEnd.isExact;
-    return {
-      ...restoreToEnd,
-      id: choiceId(restoreToEnd.action, restoreToEnd.id, untilMs, undo),
-      untilMs,
-      keeps: { orders: kept.orders, others: kept.others, isExact: true },
-      loses: { orders: lost("orders"), others: lost("others"), isExact },
-    };
+    const mayHaveServed =
+      isContinued && local in contents ? [local] : [undefined, ...sourcesAheadOf(facts, location)];
+    return mayHaveServed.map((served) => {
+      const restoreToEnd = offerRestore(facts, location, served);
+      const lost = (kind: keyof Sales): number => restoreToEnd.loses[kind] + (atEnd[kind] - kept[kind]);
+      const isExact = restoreToEnd.loses.isExact && atEnd.isExact;
+      return {
+        ...restoreToEnd,
+        id: choiceId(restoreToEnd.action, restoreToEnd.id, untilMs, undo),
+        untilMs,
+        keeps: { orders: kept.orders, others: kept.others, isExact: true },
+        loses: { orders: lost("orders"), others: lost("others"), isExact },
+      };
+    });
   });
 }
 
@@ -159,7 +155,12 @@ function sourcesAheadOf(
     if (source === "disk") return disk === "intact" && "log" in contents;
     return counted.some(isLocal) && histories.some((each) => each.isContinued && each.location === source);
   };
+  // `exceeds` comes from the feeds. The verdict also covers requests that no feed shows.
+  const isLackedLocally = (source: string): boolean =>
+    histories.some((each) => each.location === source && each.isRelated && each.verdict === "missing");
   const isAhead = (source: string): boolean =>
-    bases.every((base) => contents[source]?.exceeds?.includes(base));
+    bases.every(
+      (base) => contents[source]?.exceeds?.includes(base) || (isLocal(base) && isLackedLocally(source)),
+    );
   return counted.filter((source) => !isPrefixOfLocal(source) && isAhead(source));
 }

@@ -36,10 +36,7 @@ export interface Contents extends Count {
   readonly exceeds?: readonly string[];
   /** Whether the market descends from this history through restores. Absent if the local data could not be counted. */
   readonly isAncestor?: boolean | undefined;
-  /**
-   * By kind, how many of this history's changes the market lacks. Set only if the market has left the history, and has all
-   * its sales or has given them up.
-   */
+  /** By kind, how many of this history's changes the market lacks. Set only if the market does not continue the history. */
   readonly lacked?: Readonly<Record<string, number>> | undefined;
   /** An archived history's last log index at the time of counting. */
   readonly lastIndex?: number;
@@ -59,27 +56,23 @@ export interface History {
    * continues it, that is, has its last entry. If the log forked from A at index 40 and from B at 90, this is true of B.
    */
   readonly isOwn: boolean;
-  /** Whether the history is `isOwn`, and the local data continues it without a fork or missing sales. */
+  /** Whether the history is `isOwn`, and the local data continues it without a fork or missing changes. */
   readonly isContinued?: boolean;
   /**
-   * - `clear`: the market has the history's sales, or has given them up.
-   * - `missing`: the history has sales that the market lacks, and nobody has given them up.
+   * - `clear`: the market has the history's changes, or has given them up.
+   * - `missing`: the history has changes that the market lacks, and nobody has given them up.
    * - `successor-ran`: the history's market was restored from the local market, and has run more recently than it.
    * - `unchecked`: the history could not be compared with the market.
    * A `missing` or `successor-ran` history is *disputed*: a stopped market does not start until the operator chooses.
    */
   readonly verdict: "clear" | "missing" | "successor-ran" | "unchecked";
   /**
-   * The value of `--ignore-archived` that accepts the loss of this history, and so gives it up. `ID` covers future sales
+   * The value of `--ignore-archived` that accepts the loss of this history, and so gives it up. `ID` covers future changes
    * too, and `ID@120` only the log up to index 120.
    */
   readonly accept: string;
-  /** Whether the history is related to the market. Only `recover` sets this and the following fields. */
+  /** Whether the history is related to the market. Only `recover` sets this. */
   readonly isRelated?: boolean;
-  /** Whether the history stops no start, but has a change such as a new price that the market lacks and has not given up. */
-  readonly isUndecided?: boolean;
-  /** Set with `isUndecided`: the values that give up the history to its present end, one for each of the history's names. */
-  readonly ends?: readonly string[];
 }
 
 export interface Facts {

@@ -89,6 +89,14 @@ export interface ShippedUnits {
   readonly locations: readonly string[];
 }
 
+/** Units of an item that were put on sale, or taken off sale at `locations` if `units` is negative. */
+export interface StockEdit {
+  readonly origin: Position;
+  readonly id: ItemId;
+  readonly units: number;
+  readonly locations: readonly string[];
+}
+
 export interface DroppedParcel extends ShippedOrder {
   readonly origin: Position;
   readonly atMs: number;

@@ -299,10 +299,7 @@ test("a way back loses exactly the market's orders that it lacks, and changes no
     ]);
     const facts: Facts = {
       ...before,
-      histories: [
-        ...before.histories,
-        { ...history("y", "clear"), isRelated: true, isUndecided: round % 4 < 2 },
-      ],
+      histories: [...before.histories, { ...history("y", "clear"), isRelated: true }],
       contents: Object.fromEntries(contents),
     };
     const { otherChoices: [back] = [], ...start } = planRecovery(facts);

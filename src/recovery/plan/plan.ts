@@ -1,13 +1,13 @@
 /**
  * Decides, as a pure function of the surveyed facts (facts.ts), what a host does when it is launched, and which choices
- * `recover` offers. A *history* is one sequence of changes in the archive. It is *disputed* if it has sales that the market
+ * `recover` offers. A *history* is one sequence of changes in the archive. It is *disputed* if it has changes that the market
  * lacks (verdict `missing`), or if it was restored from the market and ran more recently than the market (`successor-ran`).
  */
 
 import { type Choice, offerEarlierTime, offerRestores, offerWithoutRestore } from "./choices.ts";
 import type { Facts } from "./facts.ts";
-import { listOtherChoices } from "./other-choices.ts";
 import { canContinue, isDisputed, isPartlyUnread, withoutOptional } from "./queries.ts";
+import { offerWaysBack } from "./ways-back.ts";
 
 /** `recover --json` prints this type, so the names of its fields cannot change. */
 export interface Plan {
@@ -22,7 +22,7 @@ export interface Plan {
     | "other-market" // Disk and log belong to different markets.
     | "no-market" // There is no market to join.
     | "log-lost" // The log is gone, or lacks entries that a database has.
-    | "missing-sales"
+    | "missing-sales" // The archive has changes of any kind that the market lacks.
     | "successor-ran"
     | "unchecked-copy" // See `Facts.isUncheckedCopy`.
     | "no-database"
@@ -30,7 +30,7 @@ export interface Plan {
     | "unconfirmed"; // The archive is unreadable, or ends before the log begins.
   /** The ways out of a refusal or a loss. With `--until`, the restores to that time instead. */
   readonly choices: readonly Choice[];
-  /** Offered even if the market can start: to go back to an earlier history, or to decide on another history's changes. */
+  /** Offered even if the market can start: to go back to an earlier history. */
   readonly otherChoices?: readonly Choice[];
 }
 
@@ -41,8 +41,7 @@ export function planRecovery(facts: Facts): Plan {
   const plan = planStart(factsForStart);
   const earlierTimes = facts.log === "running" ? [] : offerEarlierTime(factsForStart);
   const choices = facts.untilMs === undefined ? plan.choices : earlierTimes;
-  const isLogLost = plan.reason === "log-lost";
-  const otherChoices = listOtherChoices(facts, plan.choices, isLogLost);
+  const otherChoices = facts.log === "running" ? [] : offerWaysBack(facts);
   return { ...plan, choices, ...(otherChoices.length > 0 && { otherChoices }) };
 }
 
@@ -55,19 +54,19 @@ function planStart(facts: Facts): Plan {
   if (log === "sealed") return { step: "refuse", reason: "replaced", choices: [] };
   if (disk === "other-market") return { step: "refuse", reason: "other-market", choices: [] };
   if (disk === "empty" && (log === "absent" || log === "embedded")) return planWithoutMarket(facts);
-  const lacksSales = histories.some(({ verdict }) => verdict === "missing");
+  const lacksChanges = histories.some(({ verdict }) => verdict === "missing");
   if (disk === "ahead-of-log" || log === "absent") {
     // The replicas will sell nothing, but are started so that the other hosts learn that the log has lost entries. The
-    // start is refused only if archived sales are missing too, and the log still exists but does not run.
+    // start is refused only if archived changes are missing too, and the log still exists but does not run.
     const hasStoppedLog = log === "stopped" || log === "embedded";
-    const step = lacksSales && hasStoppedLog ? "refuse" : "start";
+    const step = lacksChanges && hasStoppedLog ? "refuse" : "start";
     return { step, reason: "log-lost", choices: offerRestores(facts) };
   }
   const restores = offerRestores(facts);
   if (facts.lacksMajority && !histories.some(isDisputed))
     return { step: "wait", reason: "no-majority", choices: restores };
   const choices = canContinue(facts) ? [offerWithoutRestore(facts, "continue"), ...restores] : restores;
-  const dispute = lacksSales ? "missing-sales" : "successor-ran";
+  const dispute = lacksChanges ? "missing-sales" : "successor-ran";
   if (histories.some(isDisputed))
     return { step: log === "running" ? "start" : "refuse", reason: dispute, choices };
   if (log === "running") return { step: "start", choices: [] };

@@ -8,7 +8,7 @@ import type { Facts, History } from "./facts.ts";
 
 /**
  * A *disputed* history keeps the market from starting until the operator chooses between the two. Either the history has
- * sales that the market lacks (`missing`), or it was restored from the market and ran more recently (`successor-ran`).
+ * changes that the market lacks (`missing`), or it was restored from the market and ran more recently (`successor-ran`).
  */
 export const isDisputed = ({ verdict }: History): boolean =>
   verdict === "missing" || verdict === "successor-ran";
@@ -24,17 +24,10 @@ export const canContinue = ({ log, contents, lacksMajority }: Facts): boolean =>
   !lacksMajority && (log === "running" || "log" in contents);
 
 /**
- * An *optional* history is not the market's own, and is "clear": the market has its sales, or has decided to do without
+ * An *optional* history is not the market's own, and is "clear": the market has its changes, or has decided to do without
  * them.
  */
 export const isOptional = ({ isOwn, verdict }: History): boolean => !isOwn && verdict === "clear";
-
-/**
- * The locations of the *undecided* histories. For example, a copy of the market has changed a price but sold nothing, and
- * the operator has not yet said whether the market should go on without that price.
- */
-export const undecidedLocations = ({ histories }: Facts): readonly string[] =>
-  histories.filter(({ isUndecided }) => isUndecided).map(({ location }) => location);
 
 /**
  * Removes the optional histories from `contents`. The ways out of a refused start are computed from the result, so that a
@@ -60,6 +53,9 @@ export function localSources({ disk, log }: Pick<Facts, "disk" | "log">): readon
 /** `--undo` names what a restore must not repeat from the histories that it drops. `["7,8", "9"]` gives three words. */
 export const undoWords = (values: readonly string[] = []): readonly string[] =>
   values.flatMap((value) => value.split(",")).map((word) => word.trim());
+
+/** The word of `--undo` that lets the units which a given-up history took off sale come back. */
+export const writeOffsGroup = "write-offs";
 
 /** Tells a history's id from the other words of `--undo`: order numbers, and kinds of change such as `fulfillments`. */
 export const isHistoryId = (word: string): boolean => /^[0-9a-f]{32}$/.test(word);

@@ -14,6 +14,7 @@ import type {
   DroppedShipping,
   Erasure,
   LaterChange,
+  StockEdit,
   UncarriedChange,
   UsedNumbers,
 } from "./later-history.ts";
@@ -40,6 +41,8 @@ export interface GivenUpHistory extends DroppedShipping, AccessAndErasures {
   readonly commands: readonly AnyCommand[];
   /** The shipments, refunds, returns and cancellations of orders that the restore keeps. */
   readonly changes: readonly LaterChange[];
+  /** Read only of a history that served customers. */
+  readonly stockEdits?: readonly StockEdit[];
   /** The payments of orders that the restore drops. */
   readonly payments: readonly DroppedPayment[];
   /**

@@ -15,9 +15,10 @@ import {
   rangesContain,
 } from "../../storage/archive/reading/position-ranges.ts";
 import { restoredAtMs } from "../../storage/backup/restored-state.ts";
-import type { DroppedShipping, Erasure } from "./later-history.ts";
+import type { DroppedShipping, Erasure, StockEdit } from "./later-history.ts";
 import { mergeAccessCommands } from "./merge-access.ts";
 import { type PlannedChange, planChanges, reviewRelatedMarket } from "./planned-changes.ts";
+import { writeOffsGroup } from "./queries.ts";
 import type { AcceptedLosses, GivenUpHistory, RestoreFacts } from "./restore-facts.ts";
 import type { RestoreWarning } from "./restore-warning.ts";
 import { planSkippedNumbers } from "./skipped-numbers.ts";
@@ -32,6 +33,8 @@ export interface RestorePlan extends Pick<RestoreFacts, "source" | "point"> {
     readonly erasures: readonly Erasure[];
     /** The shipments, refunds, returns and cancellations of kept orders. */
     readonly changes: readonly PlannedChange[];
+    /** The units that `servedLast` took off sale, as far as they exceed its dropped deliveries. */
+    readonly writeOffs: readonly StockEdit[];
     /** The ranges of origins that this restore has read, so that no later restore carries their changes over again. */
     readonly ranges: PositionRanges;
   };
@@ -69,6 +72,7 @@ export function planRestore(facts: RestoreFacts): RestorePlan {
   // An earlier restore may have copied a parcel to a second history. Its origin identifies it in both.
   const parcels = new Map(histories.flatMap(({ parcels }) => parcels).map((each) => [each.origin, each]));
   const changes = histories.flatMap((history) => history.changes);
+  const stockEdits = (servedLast && pendingChangesFilter(facts)(servedLast).stockEdits) ?? [];
   return {
     source,
     point,
@@ -80,6 +84,7 @@ export function planRestore(facts: RestoreFacts): RestorePlan {
       // over.
       erasures: [servedLast, ...servedEarlier].flatMap((history) => history?.erasures ?? []),
       changes: planChanges(changes, undo),
+      writeOffs: undo.has(writeOffsGroup) ? [] : planWriteOffs(stockEdits),
       ranges: maxPerKey(histories.map(({ ranges }) => ranges)),
     },
     dropped: {
@@ -125,8 +130,19 @@ function pendingChangesFilter({ restorations, point, related, undo }: RestoreFac
       ...pending,
       refunds: refunds.filter(isPending),
       payments: payments.filter(isPending),
+      stockEdits: history.stockEdits?.filter(isPending) ?? [],
     };
   };
+}
+
+/** A restore drops deliveries, so a removal first takes back the units that those have added: +100 and -103 leave -3. */
+function planWriteOffs(edits: readonly StockEdit[]): readonly StockEdit[] {
+  const delivered = new Map<number, number>();
+  return edits.flatMap((edit) => {
+    const units = (delivered.get(edit.id) ?? 0) + edit.units;
+    delivered.set(edit.id, Math.max(0, units));
+    return units < 0 ? { ...edit, units } : [];
+  });
 }
 
 /** Keeps the earlier decisions, and gives up the source and `servedLast` to their last archived log indexes (`archivedEnds`). */

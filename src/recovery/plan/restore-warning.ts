@@ -23,7 +23,7 @@ export type RelatedMarketWarning = Readonly<{
 
 export type RestoreWarning = Readonly<
   | { kind: "webhooks-moved-back" } // Later changes of webhook URLs are not repeated.
-  | { kind: "erasures-in-gap" | "erasures-after-fork" } // Some erasures of customer data may not be repeated.
+  | { kind: "erasures-in-gap" } // Some erasures of customer data may not be repeated.
   // Only ids up to `idMax` can be reserved for the items that the restore drops. Higher ids may be assigned again.
   | { kind: "item-ids-reused"; idMax: number }
   | { kind: "order-numbers-reused"; numbers: readonly number[] }

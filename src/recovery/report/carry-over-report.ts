@@ -106,8 +106,10 @@ export async function reportCarriedOver(
     counts.size > 0 && carriedLines,
     writtenOff.units > 0 &&
       `written off shipped units that no restored order accounts for (${writtenOff.units}). Add them back before you place such an order again.\n`,
+    writtenOff.repeatedUnits > 0 &&
+      `written off units that were removed from the stock later (${writtenOff.repeatedUnits}). If that was the mistake, add them again, or restore with --undo write-offs.\n`,
     writtenOff.endedHolds > 0 &&
-      `released    holds whose units were shipped (${writtenOff.endedHolds}). Do not refund a dropped order that was shipped.\n`,
+      `released    holds whose units were shipped or removed (${writtenOff.endedHolds}). Do not refund a dropped order that was shipped.\n`,
     notCarried.count > 0 &&
       `not carried ${notCarried.finishAndDescribe(`later changes of orders (${notCarried.count})`)}`,
     ...printedOrders.map(

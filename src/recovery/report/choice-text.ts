@@ -11,7 +11,7 @@ import { countWithNoun } from "../../protocol/process-events.ts";
 import { describeOrderCount } from "../../storage/archive/reading/market-summary.ts";
 import { type Choice, sourceOf } from "../plan/choices.ts";
 import type { Facts } from "../plan/facts.ts";
-import { isDisputed, isLocal, undecidedLocations, withoutOptional } from "../plan/queries.ts";
+import { isDisputed, isLocal, withoutOptional } from "../plan/queries.ts";
 import { listUncarriedSources } from "../plan/uncarried-sources.ts";
 import type { Survey } from "../survey/survey.ts";
 
@@ -44,6 +44,7 @@ function describeAction(choice: Choice, survey: Survey): readonly string[] {
   const damage = damagedAfterMs === undefined ? "" : `, which is damaged after ${isoTime(damagedAfterMs)}`;
   const restore = `Restore ${sourceName(source)}${damage}`;
   const time = atUntil ? `, as of ${isoTime(atUntil.atMs)} (position ${atUntil.position})` : "";
+  const givesUp = `, and give up ${sourceName(served ?? "")}, which served customers`;
   // A way back lacks `served` only if the market's present history cannot be read.
   if (isWayBack(choice) && served)
     return [
@@ -52,16 +53,13 @@ function describeAction(choice: Choice, survey: Survey): readonly string[] {
     ];
   if (atUntil)
     return [
-      `${restore}${time}.`,
-      `Drops and lists the orders from number ${atUntil.nextOrder} on. Later revocations and erasures stay, and so do shipments and refunds that --undo does not name.`,
+      `${restore}${time}${served === undefined || isLocal(served) ? "" : givesUp}.`,
+      `Drops and lists the orders from number ${atUntil.nextOrder} on. Stock and prices go back to that time. Later revocations and erasures stay, and so do shipments and refunds that --undo does not name.`,
     ];
   if (served === undefined) return [`${restore}.`];
-  // The market has all sales of an *undecided* history. So the choice is about its other changes, such as prices.
-  const isUndecided = undecidedLocations(survey.facts).includes(served);
   return [
-    `${restore}, and give up ${sourceName(served)}, which served customers.`,
-    "Skips that history's positions and order numbers, repeats its revocations, erasures, shipments and refunds, and lists its orders.",
-    ...(isUndecided ? ["Its changes of stock and prices are not repeated."] : []),
+    `${restore}${givesUp}.`,
+    "Skips that history's positions and order numbers, repeats its revocations, erasures, write-offs, shipments and refunds, and lists its orders. Its other edits and its deliveries are dropped.",
   ];
 }
 
@@ -131,13 +129,8 @@ function describeUncarriedSources(choice: Choice, facts: Facts): readonly string
 
 export function describeChoice(choice: Choice, survey: Survey): string {
   const { facts } = survey;
-  const { action, keeps, loses, source: archivedSource, served, protects = [] } = choice;
-  const { ignores: testCopies = [] } = choice;
+  const { keeps, loses, served, ignores: testCopies = [] } = choice;
   const { revived, dropped } = countGivenUpEarlier(choice, facts);
-  // A restore gives up every other history, even an *undecided* one (the market lacks only changes such as its prices).
-  const unreadUndecided = action.startsWith("restore")
-    ? undecidedLocations(facts).filter((each) => ![archivedSource, served, ...protects].includes(each))
-    : [];
   const restoresEarlierTime = choice.untilMs !== undefined;
   const exceptCarried =
     served !== undefined || restoresEarlierTime ? ", except those that it carries over" : "";
@@ -147,12 +140,12 @@ export function describeChoice(choice: Choice, survey: Survey): string {
       : "";
   // `accepts` lists what "continue" or "create" gives up. That includes the *disputed* histories, if any keep the market from starting.
   const givesUpDisputed = choice.accepts.length > 0 && facts.histories.some(isDisputed);
-  const laterSales = givesUpDisputed ? " Later sales of a copy that still runs are given up too." : "";
+  const laterSales = givesUpDisputed ? " Later changes of a copy that still runs are given up too." : "";
   const lines = [
     ...describeAction(choice, survey),
-    ...[...new Set([...testCopies, ...unreadUndecided])].map(
+    ...testCopies.map(
       (other) =>
-        `Choose this only if ${sourceName(other)} was a test copy: keys that it revoked can work again, and customers that it erased are not erased here.`,
+        `Choose this only if ${sourceName(other)} was a test copy: keys that it revoked can work again, customers that it erased are not erased here, and units that it wrote off are on sale.`,
     ),
     `Keeps ${describeOrderCount(keeps)}. Loses ${describeOrderCount(loses)}${otherLosses}.${laterSales}`,
     // "This history" is the chosen source, in which an earlier restore or choice was made.

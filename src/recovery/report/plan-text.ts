@@ -2,8 +2,7 @@
  * The output of `recover` before a choice. A *history* is one sequence of a market's changes in the archive. To *give up*
  * its changes is to go on without them. A history is:
  * - *related* if it has a common beginning with the market. If A was restored as B, restoring A again is a *way back*.
- * - *disputed* if the market lacks some of its sales, or if it is a restore of the market that ran after the market did.
- * - *undecided* if the market has its sales, but lacks other changes, such as prices.
+ * - *disputed* if the market lacks some of its changes, or if it is a restore of the market that ran after the market did.
  */
 
 import { quoteCommand } from "../../lib/command-to-type.ts";
@@ -11,9 +10,9 @@ import { mayHaveSold } from "../../storage/archive/reading/earlier-markets.ts";
 import { describeOrderCount, formatMarketList } from "../../storage/archive/reading/market-summary.ts";
 import type { Choice } from "../plan/choices.ts";
 import type { Facts } from "../plan/facts.ts";
-import { previewRestores } from "../plan/other-choices.ts";
 import type { Plan } from "../plan/plan.ts";
-import { canContinue, isDisputed, localSources, undecidedLocations } from "../plan/queries.ts";
+import { canContinue, isDisputed, localSources } from "../plan/queries.ts";
+import { previewRestores } from "../plan/ways-back.ts";
 import type { Survey } from "../survey/survey.ts";
 import { describeChoice, explainWaysBack } from "./choice-text.ts";
 import { explainReason } from "./refusal-text.ts";
@@ -71,17 +70,17 @@ function describeOutlook(
     : stepTexts[step];
 }
 
-function describeUndecided(facts: Facts): readonly string[] {
-  return undecidedLocations(facts).map((location) => {
-    // `lacked` counts by kind the changes that the market lacks. It is empty if none of them appears in the change feed.
-    const lacked = facts.contents[location]?.lacked;
-    const counts = Object.entries(lacked ?? {}).map(([kind, count]) => `${count} ${kind}`);
-    const details = lacked ? `: ${counts.join(", ") || "requests that the feed does not show"}` : "";
-    return `${location} has changes that this market lacks${details}. Every start warns until you choose.`;
+/** Counts by kind what the market lacks of each disputed history. `lacked` is empty if the feed shows none of it. */
+function describeLackedChanges({ histories, contents }: Facts): readonly string[] {
+  return histories.filter(isDisputed).flatMap(({ location }) => {
+    const counts = Object.entries(contents[location]?.lacked ?? {}).map(
+      ([kind, count]) => `${count} ${kind}`,
+    );
+    return counts.length === 0 ? [] : `Of ${location}, the market lacks: ${counts.join(", ")}.`;
   });
 }
 
-/** Lists the histories whose sales the market has or has given up: related ones, and other markets of the same name. */
+/** Lists the histories whose changes the market has or has given up: related ones, and other markets of the same name. */
 function listOtherHistories({ facts, summaries = [], start }: Survey): readonly string[] {
   const recover = quoteCommand("recover");
   const relatedLocations = facts.histories
@@ -92,7 +91,7 @@ function listOtherHistories({ facts, summaries = [], start }: Survey): readonly 
   const lines: string[] = [];
   if (related.length > 0)
     lines.push(
-      "The market has the sales of these related histories, or has given them up:",
+      "The market has the changes of these related histories, or has given them up:",
       formatMarketList(related),
     );
   // No way back is offered during a dispute, because the restore would not list the disputed history's orders.
@@ -110,9 +109,6 @@ function describeOffer(survey: Survey, { choices, otherChoices = [] }: Plan): re
   const { facts, start } = survey;
   const all = [...choices, ...otherChoices];
   if (all.length === 0) return ["There is nothing to choose."];
-  const undecided = undecidedLocations(facts);
-  // `otherChoices` concern histories that do not stop a start. A restore of one is a way back, unless it is undecided.
-  const waysBack = otherChoices.filter(({ source }) => source !== undefined && !undecided.includes(source));
   const section = (heading: string, listed: readonly Choice[]): readonly string[] => [
     ...(listed.length > 0 ? [heading] : []),
     ...listed
@@ -122,9 +118,9 @@ function describeOffer(survey: Survey, { choices, otherChoices = [] }: Plan): re
   const lines = [
     ...section(
       "Choose the history that served your customers, and repeat this command with its flag. Stop the others: they may be copies or trials.",
-      all.filter((choice) => !waysBack.includes(choice)),
+      choices,
     ),
-    ...section("To go back to another history, repeat this command with its flag.", waysBack),
+    ...section("To go back to another history, repeat this command with its flag.", otherChoices),
     ...explainWaysBack(all, facts),
     "Orders that reached none of these places cannot be counted. The units of lost orders are on sale again.",
   ];
@@ -152,7 +148,7 @@ export function reportText(
     `disk     ${sourceStateTexts.disk[facts.disk]}${orderCount("disk")}`,
     `log      ${facts.log === "embedded" && facts.disk === "empty" ? "none on the disk" : sourceStateTexts.log[facts.log]}${orderCount("log")}`,
     `archive  ${sourceStateTexts.archive[facts.archive]}`,
-    // A "clear" history has no sales that the market lacks. It is shown only if its orders were counted.
+    // A "clear" history has no changes that the market lacks. It is shown only if its orders were counted.
     ...facts.histories
       .filter(({ verdict, location }) => verdict !== "clear" || facts.contents[location])
       .map(({ location }) => `         ${location}  ${describeOrderCount(facts.contents[location])}`),
@@ -164,8 +160,8 @@ export function reportText(
   );
   const decision = [
     ...(reason ? explainReason(survey, reason, { omitsRecoverAdvice: true }) : []),
+    ...describeLackedChanges(facts),
     outlook,
-    ...describeUndecided(facts),
     ...previews.map((choice) => describeChoice(choice, survey)),
     ...explainWaysBack(previews, facts),
   ];

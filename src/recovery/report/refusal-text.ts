@@ -3,10 +3,11 @@
 import { present, unreachable } from "../../lib/assert.ts";
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { recoverAdvice, replacedLogRefusal } from "../../protocol/recovery-advice.ts";
 import {
-  describeMissingSales,
-  hasDefiniteMissingSales,
+  describeMissingChanges,
+  hasDefiniteMissingChanges,
 } from "../../storage/archive/comparison/record-findings.ts";
 import { formatMarketList } from "../../storage/archive/reading/market-summary.ts";
 import { formatLossCauses, formatRecoveryAdvice } from "../../storage/backup/lost-database.ts";
@@ -15,17 +16,20 @@ import { isDisputed, isLocal } from "../plan/queries.ts";
 import { deploymentOf } from "../survey/start-context.ts";
 import type { Survey } from "../survey/survey.ts";
 
+const restoreAgainAdvice = (archive: string): string =>
+  `If this data was restored from a backup file, restore that file again, into an empty directory and together with the archive: ${quoteCommand("restore", `FILE --archive ${quoteForShell(archive)}`)}.`;
+
 const elsewhereAdvice =
   "If the market runs at another address, or can be started there, do not restore it: give --join its address, and --data an empty directory.";
 
 /**
  * `findings` compare the market with its archive. `earlier` are the findings for the archive that its last start used. An
- * "unrelated" market has the same name, but no sale in common with this one, so all its sales are missing.
+ * "unrelated" market has the same name, but no change in common with this one, so all its changes are missing.
  */
-function listMissingSales({ findings, earlier }: Survey): string {
+function listMissingChanges({ findings, earlier }: Survey): string {
   const all = [...findings, ...earlier];
   const related = all.flatMap(({ location, verdict }) =>
-    verdict.kind === "missing" ? `  ${location}  ${describeMissingSales(verdict.sales)}` : [],
+    verdict.kind === "missing" ? `  ${location}  ${describeMissingChanges(verdict.changes)}` : [],
   );
   const unrelated = all.flatMap(({ verdict }) => (verdict.kind === "unrelated" ? verdict.summary : []));
   return ["", ...related, formatMarketList(unrelated)].join("\n").trimEnd();
@@ -69,17 +73,23 @@ export function explainReason(
       return ["There is no market at this address.", "Check --join, --archive and --market."];
     case "log-lost":
       return [
-        `The log has lost entries that the market in ${data} had, so it could sell the same goods again.${listMissingSales(survey)}`,
+        `The log has lost entries that the market in ${data} had, so it could sell the same goods again.${listMissingChanges(survey)}`,
       ];
     case "missing-sales": {
-      const isCertain = [...findings, ...earlier].some(({ verdict }) => hasDefiniteMissingSales(verdict));
+      const isCertain = [...findings, ...earlier].some(({ verdict }) => hasDefiniteMissingChanges(verdict));
       const problem = existingMarket
-        ? `The archive ${isCertain ? "has" : "may have"} sales that the market in ${engineLog ? "etcd or PostgreSQL" : data} lacks, so it could sell, ship or refund the same goods again.`
-        : `${data} has no market, but the archive has the market ${JSON.stringify(settings.name)}. A new market would sell its units again.`;
+        ? `The archive ${isCertain ? "has" : "may have"} changes that the market in ${engineLog ? "etcd or PostgreSQL" : data} lacks. It could sell, ship or refund the same goods again, and bring back what was erased, revoked or written off.`
+        : `${data} has no market, but the archive has the market ${JSON.stringify(settings.name)}. A new market would lack its changes, and sell its units again.`;
       const newerDataAdvice = existingMarket
         ? "If a newer copy of the data directory exists, give it to --data."
         : "If newer data is elsewhere, mount that volume or correct --data.";
-      return [problem + listMissingSales(survey), settings.engineUrl ? elsewhereAdvice : newerDataAdvice];
+      const { accepted } = existingMarket?.file.restorations?.at(-1) ?? {};
+      const isFromFileAlone = accepted !== undefined && Object.keys(accepted).length === 0;
+      return [
+        problem + listMissingChanges(survey),
+        ...(isFromFileAlone ? [restoreAgainAdvice(`${archive}`)] : []),
+        settings.engineUrl ? elsewhereAdvice : newerDataAdvice,
+      ];
     }
     case "successor-ran":
       // A *disputed* history is one that stops the start. With this reason, it is the restored market's.

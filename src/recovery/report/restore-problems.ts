@@ -7,7 +7,6 @@
 
 import { unreachable } from "../../lib/assert.ts";
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
-import { quoteCommand } from "../../lib/command-to-type.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import { countWithNoun } from "../../protocol/process-events.ts";
 import type { RelatedMarketWarning, RestoreWarning } from "../plan/restore-warning.ts";
@@ -18,8 +17,6 @@ export function describeWarning(warning: RestoreWarning): string {
       return "Webhooks that were moved after the restore point have their former URLs. Check them before you resume them.";
     case "erasures-in-gap":
       return "The archive has a gap after the restore point, so erasures of customers during that gap are lost. Erase those customers again.";
-    case "erasures-after-fork":
-      return "The other history has erased customers. Their erasures are repeated only as far as its log is kept, and not for orders that only the restored market has. Erase those customers again.";
     case "item-ids-reused":
       return `The market is near its limit of items, so ids above ${warning.idMax}, which belonged to items that the restore dropped, may be given to new items. Look items up by name or sku instead of by id.`;
     case "order-numbers-reused":
@@ -63,6 +60,6 @@ function describeRelatedMarket(market: RelatedMarketWarning): string {
 /** Stops a restore that cannot read a history whose erasures and revocations it must repeat. */
 export function refuseUnreadable({ id, location }: { id: string; location: string }, error: Error): never {
   const message = `Nothing was restored, because the erasures and revocations of ${location} cannot be read: ${error.message}`;
-  const advice = `Make it readable, or run ${quoteCommand("recover")} again with --undo ${id} and repeat them by hand.`;
+  const advice = `Make it readable, or run this command again with --undo ${id} and repeat them by hand.`;
   throw new CommandFailure(exitCodes.failure, message, [advice]);
 }

@@ -32,6 +32,9 @@ export function openAccessWarning({ tokenHash }: MarketOrigin, state: MarketStat
   return "The restored market has no protection: its access is open, and it has no BAZAAR_TOKEN. Unless you start it with that variable or with --access shop, anybody who reaches it can order without paying, and any program on this machine can change items and cancel orders.";
 }
 
+export const withoutArchiveWarning = ({ begun }: MarketOrigin): string =>
+  `Warning: Without its archive, the market has again whatever was erased, revoked or written off after ${begun}. If that archive exists, restore with it (--archive). Otherwise repeat those changes.`;
+
 function pausedSalesLine(state: MarketState): string {
   const names = rowsIn(state, salesTable).flatMap((sale) => (sale.state === "ended" ? [] : [sale.name]));
   if (names.length === 0) return "";
@@ -58,10 +61,10 @@ export function describeState(
 }
 
 /** Summarizes the source and the restore point of a plan, for `restore --check` and for the restore itself. */
-export function describePlan({ source, point }: RestorePlan, state: MarketState, atMs = point.atMs): string {
+export function describePlan({ source, point }: RestorePlan, state: MarketState): string {
   // A restored state has skipped to a new position, so the restore point's position is shown instead.
   const counters = { ...state.counters, position: position(point.position) };
-  return describeState(source, { ...state, counters }, `as of       ${isoTime(atMs)}\n`);
+  return describeState(source, { ...state, counters }, `as of       ${isoTime(point.atMs)}\n`);
 }
 
 /** Counts by kind the commands from after the restore point that the restore has repeated, such as erasures. */

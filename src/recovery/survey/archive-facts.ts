@@ -1,7 +1,7 @@
 /**
  * Compares the archive with the local market. Each *history*, one sequence of changes in the archive, gives a *finding*.
  * A finding is `of` the market's "own" history, an "other" one, or the "archive" as a whole. Its verdict says whether the
- * market lacks sales of that history ("missing"), does not ("clear"), or could not be compared with it ("unchecked").
+ * market lacks changes of that history ("missing"), does not ("clear"), or could not be compared with it ("unchecked").
  * The verdict "unrelated" is for a separate market that only has the same name.
  */
 
@@ -99,7 +99,7 @@ function toHistory(finding: ComparisonFinding, isSuccessorThatRanLater: boolean)
     isOwn: of === "own",
     isContinued: of === "own" && kind === "clear" && !isForked,
     verdict: isSuccessorThatRanLater ? "successor-ran" : kind,
-    // The value of `--ignore-archived` with which the market goes on without the history, including its future sales if
+    // The value of `--ignore-archived` with which the market goes on without the history, including its future changes if
     // possible.
     accept: valueForWholeHistory ?? `${id}@${lastComparedIndex}`,
   };

@@ -8,7 +8,7 @@
 import { areRelated, descendsFrom } from "../../storage/archive/reading/related-histories.ts";
 import type { Contents, Facts, Sales } from "../plan/facts.ts";
 import type { MarkList } from "./mark-list.ts";
-import { hasUndecidedChanges, type SourceOrigin } from "./source-origin.ts";
+import type { SourceOrigin } from "./source-origin.ts";
 
 export type SourceOrigins = ReadonlyMap<string, SourceOrigin | undefined>;
 /** `changes` are all rows of the feed, whether they are sales or not. */
@@ -48,9 +48,8 @@ export function compareSources(
     });
     const isDamaged = details.untilMs !== undefined;
     const hasChangeLackedBy = (name: string, other: MarkedSource): boolean =>
-      // Any change may lie beyond damage. And the other source may have noted a missing change that the feed does not show.
+      // Any change may lie beyond damage.
       isDamaged ||
-      hasUndecidedChanges({ of: origins.get(sourceName), lackedBy: origins.get(name) }) ||
       longestSharedPrefix("changes", [other.marks, ...listsGivenUpBy(name)]) < marks.changes.length;
     return {
       ...{ ...countSales(marks), isExact: !isDamaged, ...details },

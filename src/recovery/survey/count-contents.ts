@@ -4,7 +4,7 @@
  * *mark*. compare-sources.ts turns those lists into counts of *sales*: `orders`, and `others` such as shipments.
  *
  * To *give up* a history's changes is to decide to go on without them. A history is "clear" if the local market has all its
- * sales or has given them up. A clear history other than the market's own is *optional*: the market starts without it. A
+ * changes or has given them up. A clear history other than the market's own is *optional*: the market starts without it. A
  * source's *origin* says from which market the source descends, and which histories the source has given up.
  */
 
@@ -12,7 +12,7 @@ import { join } from "node:path";
 import { CommandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import { position } from "../../lib/units.ts";
-import { positionAfterEntry } from "../../storage/archive/comparison/missing-sales.ts";
+import { positionAfterEntry } from "../../storage/archive/comparison/missing-changes.ts";
 import {
   lastArchivedIndex,
   lastArchivedTimeMs,
@@ -123,9 +123,9 @@ async function countSources(
       untilMs === undefined
         ? undefined
         : await countAtTime({ ...scratchOptions(scratch), archive, untilMs, warn }, progress);
-    // For a clear history that the market does not continue, the report says which changes the market lacks.
+    // For a related history that the market does not continue, the report says which changes the market lacks.
     const reportsLackedChanges = archived.some(
-      (each) => each.location === source && each.verdict === "clear" && !each.isContinued,
+      (each) => each.location === source && each.isRelated && !each.isContinued,
     );
     const localMarks = [...marked].flatMap(([name, { marks }]) =>
       reportsLackedChanges && isLocal(name) ? marks : [],
@@ -161,11 +161,11 @@ async function hasArchivedNothing(source: string, { findings }: Survey): Promise
 
 /**
  * An optional history is replayed only if it has a common beginning with the market (`isRelated`), so that the operator may
- * go back to it. While the market runs, it is replayed only for `--until`, or if it awaits a decision (`isUndecided`).
+ * go back to it. While the market runs, it is replayed only for `--until`.
  */
 function needsCount(history: History, { log, untilMs }: Facts): boolean {
   if (!isOptional(history)) return history.verdict !== "unchecked";
-  return !!history.isRelated && (log !== "running" || untilMs !== undefined || !!history.isUndecided);
+  return !!history.isRelated && (log !== "running" || untilMs !== undefined);
 }
 
 /** Reads the feed of `state.store` up to `state.market.position`. `changes` gets one mark for each row. */

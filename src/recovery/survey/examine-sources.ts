@@ -10,13 +10,13 @@ import type { LocalData } from "../../storage/archive/comparison/compare-folder.
 import { readLocalHistory } from "../../storage/archive/comparison/local-history.ts";
 import { summarizeIfNameMatches } from "../../storage/archive/reading/earlier-markets.ts";
 import type { MarketSummary } from "../../storage/archive/reading/market-summary.ts";
-import type { Facts } from "../plan/facts.ts";
+import { areRelated, readArchivedOrigin } from "../../storage/archive/reading/related-histories.ts";
+import type { Facts, History } from "../plan/facts.ts";
 import { isDisputed } from "../plan/queries.ts";
 import { readAccepted } from "./accepted-losses.ts";
 import { examineArchive } from "./archive-facts.ts";
 import { listHistoryEnds } from "./history-ends.ts";
 import { lacksMajority, withLocalReplicas } from "./local-replicas.ts";
-import { relateHistories } from "./relate-histories.ts";
 import { loadEngineAccess } from "./start-context.ts";
 import type { Inquiry, Survey } from "./survey.ts";
 
@@ -52,7 +52,7 @@ export function examineSources(
       readonly id: string;
       readonly location: string;
     }): string => {
-      say(`replaying ${location} to see whether it has sales that this market lacks`);
+      say(`replaying ${location} to see whether it has changes that this market lacks`);
       return join(scratch, id);
     };
     const localData: LocalData | undefined = cluster && {
@@ -77,7 +77,7 @@ export function examineSources(
       localData,
       isThorough,
     );
-    // A disputed history, such as one with sales that the market lacks, and an unchecked copy are reasons to refuse
+    // A disputed history, such as one with changes that the market lacks, and an unchecked copy are reasons to refuse
     // only if no host runs the market yet.
     const needsRunningCheck = isThorough || isUncheckedCopy || histories.some(isDisputed);
     const facts: Facts = {
@@ -94,21 +94,34 @@ export function examineSources(
     const compared = histories.filter(({ verdict }) => verdict !== "unchecked");
     const ends = compared.flatMap(({ location }) => endsByLocation?.get(location) ?? []);
     const summaries = summarizeOtherHistories(survey);
-    const factsWithRelations = { ...facts, histories: await relateHistories(survey, endsByLocation) };
+    const factsWithRelations = { ...facts, histories: await relateHistories(survey) };
     const contents = await countContents({ ...survey, facts: factsWithRelations }, local, scratch, say);
     return { ...survey, ends, summaries: await summaries, facts: { ...factsWithRelations, contents } };
   });
 }
 
+/** Marks the histories that have a common beginning with the local market. */
+function relateHistories({ start, cluster, facts, findings, earlier }: Survey): Promise<readonly History[]> {
+  const relate = async (history: History): Promise<History> => {
+    const finding = [...findings, ...earlier].find(
+      ({ location, objects }) => objects && location === history.location,
+    );
+    if (cluster === undefined || finding?.objects === undefined) return history;
+    const origin = await readArchivedOrigin(finding.objects).catch(() => undefined);
+    return { ...history, isRelated: origin?.market === start.name && areRelated(originOf(cluster), origin) };
+  };
+  return Promise.all(facts.histories.map(relate));
+}
+
 /**
  * For the report, summarizes the histories of markets called `start.name` that the local market does not continue, and
- * whose sales it has or has given up. `of` is "other" for a history that is not the market's own; `objects` are its files.
+ * whose changes it has or has given up. `of` is "other" for a history that is not the market's own; `objects` are its files.
  */
 async function summarizeOtherHistories({ findings, start }: Survey): Promise<readonly MarketSummary[]> {
   const summaries = findings.map(async ({ objects, verdict, of, isForked, ...folder }) => {
     const isNotContinued = of === "other" || isForked;
-    const lacksNoSales = verdict.kind === "clear";
-    if (!objects || !isNotContinued || !lacksNoSales) return undefined;
+    const lacksNothing = verdict.kind === "clear";
+    if (!objects || !isNotContinued || !lacksNothing) return undefined;
     return await summarizeIfNameMatches({ ...folder, objects }, start.name).catch(() => undefined);
   });
   return (await Promise.all(summaries)).filter((each) => each !== undefined);

@@ -7,11 +7,7 @@ import { originOf } from "../../processes/inspection/market-origin.ts";
 import { lastIgnoredIndex, lastIgnoredIndexOfHistory } from "../../storage/archive/comparison/ignored.ts";
 import { listHistoriesAt, parseTimelineLocation } from "../../storage/archive/reading/find-market.ts";
 import { readArchivedOrigin } from "../../storage/archive/reading/related-histories.ts";
-import {
-  formatAccepted,
-  readAcceptedLosses,
-  readAcceptedRecords,
-} from "../../storage/archive/shipping/accepted.ts";
+import { formatAccepted, readAcceptedLosses } from "../../storage/archive/shipping/accepted.ts";
 import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { indexOfMark } from "../../storage/archive/timelines/marks.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
@@ -21,8 +17,6 @@ import type { Survey } from "./survey.ts";
 export interface SourceOrigin {
   readonly origin: MarketOrigin;
   readonly givenUp: readonly string[];
-  /** `A@120` says that this source lacks a change of A, such as a new price, on which the operator has yet to decide. */
-  readonly undecided?: readonly string[];
   /** Returns 120 if this source is A, and `other.givenUp` has `A@120`. Returns 0 if `other` has given up nothing of A. */
   lastIndexGivenUpBy(other: SourceOrigin): number;
 }
@@ -50,11 +44,9 @@ export async function readSourceOrigin(
   // Each market has one archive folder. If copies of the market have run, the folder has several histories, each with a
   // `timeline`.
   const { id, timeline } = history;
-  const { decided, undecided } = await readAcceptedRecords(history.objects);
   return {
     origin,
-    givenUp: listGivenUp(origin, decided),
-    undecided: formatAccepted(undecided),
+    givenUp: listGivenUp(origin, await readAcceptedLosses(history.objects)),
     lastIndexGivenUpBy(other) {
       if (timeline === undefined) {
         // Here `id` is the id of the history's market. If `other` is that same market, this is its own past.
@@ -68,13 +60,4 @@ export async function readSourceOrigin(
       return lastIgnoredIndexOfHistory(other.givenUp, history, timeline.end, isBeforeFork, histories);
     },
   };
-}
-
-/** True, for example, if `of` is A, and `lackedBy` has `A@120` as undecided but has given up only `A@100`. */
-export function hasUndecidedChanges(sources: Record<"of" | "lackedBy", SourceOrigin | undefined>): boolean {
-  const { of: history, lackedBy } = sources;
-  if (!history || !lackedBy?.undecided) return false;
-  // Both lists have one notation, so one look-up serves both.
-  const lastUndecidedIndex = history.lastIndexGivenUpBy({ ...lackedBy, givenUp: lackedBy.undecided });
-  return lastUndecidedIndex > history.lastIndexGivenUpBy(lackedBy);
 }

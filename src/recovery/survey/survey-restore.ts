@@ -20,22 +20,17 @@ export interface ArchiveRestore extends ReplayOptions, ForkComparisonOptions, Pi
   readonly copy: IntactCopy;
   /** The histories of other markets that have a common beginning with the source. */
   readonly related?: readonly RelatedHistory[];
-  /** Whether `recover` has made `archive` from the disk or the log, so that the real archive may lack its last entries. */
-  readonly isTemporary?: boolean | undefined;
   /** What the source had already given up: `{ X: 120 }` is the history X up to log index 120. */
   readonly accepted?: Readonly<Record<string, number>>;
 }
 
 /** The facts that need no further replay. `restore --check` plans from these alone, and so reads no other history. */
 export function surveyRestorePoint(restore: ArchiveRestore, atRestorePoint: ReplayedMarket): RestoreFacts {
-  const { source, archive, untilMs, undo, served, servedEarlier, isTemporary, accepted = {} } = restore;
+  const { source, archive, untilMs, undo, served, accepted = {} } = restore;
   const { cluster, restorations } = restore.copy.backup.origin;
   const { items, rules } = atRestorePoint.market;
-  // `recover` passes `servedEarlier`, even if empty, for two kinds of choice: going back to a history that the market has
-  // left, and keeping the log when `served` differs only in changes such as prices. What `served` had given up then stays
-  // given up, so that it does not keep the restored market from starting.
-  const inheritsDecisions = servedEarlier !== undefined;
-  const inherited = served && inheritsDecisions ? served.restorations.map((each) => each.accepted ?? {}) : [];
+  // What `served` had given up stays given up, so that it does not keep the restored market from starting.
+  const inherited = served?.restorations.map((each) => each.accepted ?? {}) ?? [];
   // A history has its market's id (`cluster`), unless that market has several histories. Each then has a `timeline` with an
   // id.
   const sourceId = archive.timeline?.id ?? cluster;
@@ -49,7 +44,8 @@ export function surveyRestorePoint(restore: ArchiveRestore, atRestorePoint: Repl
     // The unkept parts of the source and of `served` are given up to these log indexes. `served.archived` is absent if
     // `served` was read from a disk or a log that has archived nothing.
     archivedEnds: {
-      [sourceId]: isTemporary ? 0 : lastArchivedIndex(archive.inventory),
+      // A backup file does not say to which of its market's timelines it belongs.
+      ...(!restore.copy.copy.file && { [sourceId]: lastArchivedIndex(archive.inventory) }),
       ...(served?.archived && { [served.archived.id]: served.archived.lastIndex }),
     },
   };

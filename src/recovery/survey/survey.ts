@@ -41,11 +41,11 @@ export interface Survey {
   /** The data directory of the last start, if it seems to have been moved here with its archive. */
   readonly movedFrom?: string | undefined;
   /**
-   * For `recover`, each compared history's id and last log index, as `ID@120`. A later sale still stops the restored
+   * For `recover`, each compared history's id and last log index, as `ID@120`. A later change still stops the restored
    * market.
    */
   readonly ends?: readonly string[];
-  /** For `recover`, the histories that the market does not continue, and whose sales the market has or has given up. */
+  /** For `recover`, the histories that the market does not continue, and whose changes the market has or has given up. */
   readonly summaries?: readonly MarketSummary[];
   /** The name of the replica that has the newest database. */
   readonly newestReplica?: string | undefined;

@@ -77,7 +77,7 @@ test("docs/operate/deploy.md gives a valid service, whose shop sells through Cad
     await reader.follow(codeBlock("operate/monitoring", text));
 });
 
-test("docs/operate/backups.md goes back to before a wrong import, restores a file, and starts a staging copy", async (t) => {
+test("docs/operate/backups.md goes back to before a wrong import, writes a file, and starts a staging copy", async (t) => {
   const reader = await GuideReader.open(t);
   const { directory } = reader.terminal;
   const stagingPort = await choosePort();
@@ -101,7 +101,6 @@ test("docs/operate/backups.md goes back to before a wrong import, restores a fil
     await send("/orders", { name: "Mug", quantity, reference: `pi_${8 + i}` });
 
   await reader.type(codeBlock("operate/backups", "bazaar backup"));
-  await reader.type(codeBlock("operate/backups#restore-a-backup", "bazaar restore"));
   await reader.type(codeBlock("operate/backups", "--staging"));
   assert.equal(dataOf(await call(`http://127.0.0.1:${stagingPort}/items/Cup`)).quantity, 100);
   await reader.type("bazaar down --data staging; bazaar down");

@@ -101,7 +101,7 @@ test("a backup taken under load and during a failover restores every order ackno
   const directory = market.file("restored");
   const restored = await bazaar("restore", file, "--data", directory);
   assert.equal(restored.code, 0, restored.stderr);
-  assert.match(restored.stderr, /customers who were erased after 2.* Erase them again/);
+  assert.match(restored.stderr, /whatever was erased, revoked or written off after 2.* repeat those changes/);
   assert.match(restored.stdout, /Settings are not restored.*BAZAAR_DATA.*give to --config/);
   const next = await startMarket(t, { catalogs: 1, prepare: (data) => renameSync(directory, data) });
   assert.ok(

@@ -202,14 +202,14 @@ variant(
     await untilArchived(first);
     await hosts.destroy();
     await rollBack(url, 1);
-    assert.match(await refusalOf(await hosts.start(["a"])), /sales that/);
+    assert.match(await refusalOf(await hosts.start(["a"])), /changes that/);
     await hosts.destroy();
 
     const repair = makeUnreadable(archive);
     const a = await hosts.start(["a"]);
     await untilPrinted(a, "doctor", /No replica leads\n.*cannot be compared/);
     repair();
-    await untilPrinted(a, "doctor", /No replica leads\n.*sales that the market .* lacks/);
+    await untilPrinted(a, "doctor", /No replica leads\n.*changes that the market .* lacks/);
     assert.equal((await call(`${a.url}/readyz`)).status, 503);
     assert.equal((await hosts.logRecord()).last, 1);
     await hosts.destroy();
@@ -324,7 +324,7 @@ variant(
     await untilArchived(waiting);
     assert.doesNotMatch(
       (await bazaar("doctor", "--data", waiting.data)).stdout,
-      /sales that this market lacks/,
+      /changes that this market lacks/,
     );
   },
 );

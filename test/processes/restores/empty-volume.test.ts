@@ -170,7 +170,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
         await second.stop();
         rmSync(join(mount, "shop"), { recursive: true });
         await second.up();
-        await eventually("the warning", () => /was not checked for sales/.test(second.supervisorOutput));
+        await eventually("the warning", () => /was not checked for changes/.test(second.supervisorOutput));
         await placeOrder(second);
         renameSync(copyOfArchive(), join(mount, "shop"));
         await eventually(

@@ -135,7 +135,7 @@ test("a market refuses to start from a data directory that lacks orders which it
         ({ isRestorable, warnings }) => isRestorable && warnings?.length === 1,
       );
       for (const subcommand of ["status", "doctor"])
-        assert.match((await market.run(subcommand)).stdout, /was not checked for sales/);
+        assert.match((await market.run(subcommand)).stdout, /was not checked for changes/);
       assert.match((await call(`${market.url}/metrics`)).body, /^bazaar_archive_warnings\S* 1$/m);
       rmSync(unreadable);
       await waitForArchiveReport(market, ({ warnings }) => warnings?.length === 0);

@@ -340,7 +340,7 @@ fullTest(
     operator.data = parted;
     assert.equal((await operator.run("restore", archiveDirectory, "--keep-log")).code, 0);
     const { stdout } = await operator.run("recover", "--archive", archiveDirectory);
-    assert.match(stdout, /The archive has sales that .*A start is refused/s);
+    assert.match(stdout, /The archive has changes that .*A start is refused/s);
   },
 );
 

@@ -15,12 +15,11 @@ import {
 import { readCurrentMetadata } from "../reading/find-market.ts";
 import { listWholeFolders, type MarketFolder, splitIntoHistories } from "../reading/market-summary.ts";
 import { maxPerKey } from "../reading/position-ranges.ts";
-import { formatAccepted, readAcceptedLosses, readAcceptedRecords } from "../shipping/accepted.ts";
+import { formatAccepted, readAcceptedLosses } from "../shipping/accepted.ts";
 import { readForkNote } from "../shipping/fork-note.ts";
 import { hasRecentFork } from "../timelines/ancestry.ts";
 import { indexOfMark, markOf } from "../timelines/marks.ts";
 import {
-  clearVerdict,
   compareForNewMarket,
   compareOtherFolder,
   compareOwnFolder,
@@ -29,7 +28,6 @@ import {
   isSeparateShop,
   type LocalData,
   nothingMissingVerdict,
-  openArchivedMarket,
   uncheckedVerdict,
 } from "./compare-folder.ts";
 import { listArchiveEnd } from "./compare-log.ts";
@@ -124,20 +122,15 @@ function toFinding(folder: MarketFolder, of: "own" | "other", outcome: Compariso
   return { ...folder, of, ...(of === "other" && { acceptWhole: folder.id }), ...outcome };
 }
 
-/** The histories that the operator has given up earlier, and those that only a start has passed over, each as `ID@INDEX`. */
+/** The histories that the operator has given up earlier, each as `ID@INDEX`. */
 async function readAccepted(
   { notes, data }: ComparisonContext,
   own: OwnHistory | undefined,
-): Promise<Record<"decided" | "undecided", readonly string[]>> {
+): Promise<readonly string[]> {
   // What the closest history gave up after it forked from this log is not given up here.
-  const archived =
-    own && !own.isForked ? await readAcceptedRecords(own.objects).catch(() => undefined) : undefined;
-  const decided = maxPerKey([
-    await readAcceptedLosses(notes),
-    archived?.decided ?? {},
-    ...(data?.origin.restorations ?? []).map((restoration) => restoration.accepted ?? {}),
-  ]);
-  return { decided: formatAccepted(decided), undecided: formatAccepted(archived?.undecided) };
+  const archived = own && !own.isForked ? await readAcceptedLosses(own.objects).catch(() => ({})) : {};
+  const byRestores = (data?.origin.restorations ?? []).map(({ accepted = {} }) => accepted);
+  return formatAccepted(maxPerKey([await readAcceptedLosses(notes), archived, ...byRestores]));
 }
 
 /** Examines each history in the market's folder. The one that the local log belongs to is reported first. */
@@ -174,8 +167,7 @@ async function examineOwnFolder(
   const siblings = histories.filter((each) => each !== own);
   if (siblings.length === 0) return findings;
   const accepted = await readAccepted(comparison, { ...own, ...outcome });
-  const decided = [...informed.ignored, ...accepted.decided];
-  const agreed = { ...informed, decided, ignored: [...decided, ...accepted.undecided] };
+  const agreed = { ...informed, ignored: [...informed.ignored, ...accepted] };
   const candidates = outcome.isForked ? histories : siblings;
   for (const sibling of siblings) {
     const examined = examineSibling(agreed, sibling, own, data, candidates);
@@ -210,18 +202,12 @@ async function examineOwnHistory(
   if (!isForked && (await readFolderNote(notes, folder)).clearThrough === end)
     return { verdict: nothingMissingVerdict };
   const outcome = await compareOwnFolder(folder, listed, data, isForked, { sharedIndex, acceptedIndex: 0 });
-  // Until the market archives a history of its own, each tick of a copy has the same changes compared again.
-  const lastChange = outcome.verdict.kind === "clear" && outcome.verdict.lastChange;
-  const isAcknowledged = lastChange && lastChange in (await readAcceptedLosses(notes).catch(() => ({})));
-  return { ...outcome, ...(isAcknowledged && { verdict: nothingMissingVerdict }), end, acceptWhole };
+  return { ...outcome, end, acceptWhole };
 }
 
-/**
- * Counts what another history of this market has sold since it forked from the local one. `decided` is `ignored` without
- * the archive's undecided records (shipping/accepted.ts). This host has yet to warn of the changes that only those cover.
- */
+/** Counts what another history of this market has changed since it forked from the local one. */
 async function examineSibling(
-  comparison: ComparisonContext & { readonly decided: readonly string[] },
+  comparison: ComparisonContext,
   folder: MarketFolder,
   own: MarketFolder,
   data: LocalData,
@@ -233,19 +219,16 @@ async function examineSibling(
   const inLog = data.replicas.length > 0 ? (await closestToLogs([folder], data.replicas)).sharedThrough : 0;
   const isShared = (mark: string): boolean =>
     mine.marks.has(mark) && (inLog === 0 || indexOfMark(mark) <= inLog);
-  const lastNamed = (names: readonly string[]): number =>
-    Math.min(end, lastIgnoredIndexOfHistory(names, folder, end, isShared, candidates));
-  const [accepted, decided] = [lastNamed(comparison.ignored), lastNamed(comparison.decided)];
+  const accepted = Math.min(
+    end,
+    lastIgnoredIndexOfHistory(comparison.ignored, folder, end, isShared, candidates),
+  );
   const acceptedIndex = Math.max(accepted, (await readFolderNote(comparison.notes, folder)).clearThrough);
   const outcome = { end, ...(accepted > 0 && { accepted }) };
-  if (end <= acceptedIndex && decided === accepted) return { ...outcome, verdict: nothingMissingVerdict };
+  if (end <= acceptedIndex) return { ...outcome, verdict: nothingMissingVerdict };
   const sharedIndex = inLog || (await lastCommonIndex(mine, theirs));
-  if (end > acceptedIndex) {
-    const { verdict } = await compareOwnFolder(folder, listed, data, true, { sharedIndex, acceptedIndex });
-    if (verdict.kind !== "clear" || decided === accepted) return { ...outcome, verdict };
-  }
-  const undecidedAfter = Math.max(sharedIndex, decided);
-  return { ...outcome, verdict: await clearVerdict(await openArchivedMarket(folder), undecidedAfter, 0) };
+  const { verdict } = await compareOwnFolder(folder, listed, data, true, { sharedIndex, acceptedIndex });
+  return { ...outcome, verdict };
 }
 
 /** Examines the archive folders of other markets. The result's first element is about the archive as a whole. */
@@ -259,7 +242,7 @@ async function examineOtherFolders(
     const folders = (await listWholeFolders(storage, location)).filter(
       (each) => each.location !== own?.location,
     );
-    const accepted = folders.length > 0 ? (await readAccepted(comparison, own)).decided : [];
+    const accepted = folders.length > 0 ? await readAccepted(comparison, own) : [];
     const examine = (histories: readonly MarketFolder[]): Promise<ComparisonFinding[]> =>
       Promise.all(
         histories.map(async (folder) => {
@@ -288,8 +271,8 @@ async function examineOtherFolders(
 }
 
 /**
- * Checks another market's archive folder for orders that the local data lacks. The operator has already given up
- * the orders that `agreed` names.
+ * Checks another market's archive folder for changes that the local data lacks. The operator has already given up
+ * those that `agreed` names.
  */
 async function examineOtherFolder(
   comparison: ComparisonContext,
@@ -328,7 +311,7 @@ async function examineOtherFolder(
   const outcome = { end, ...(accepted > noted && { accepted }) };
   if (end <= accepted) return { ...outcome, verdict: nothingMissingVerdict };
   // Two shops stay separate, whichever of this market's histories was told so.
-  const told = own?.isForked ? (await readAccepted(comparison, { ...own, isForked: false })).decided : agreed;
+  const told = own?.isForked ? await readAccepted(comparison, { ...own, isForked: false }) : agreed;
   const isTold = lastNamed(told) + exempt + lastIgnoredIndex(told, cluster) > 0;
   if (data && (await isSeparateShop(folder, data, isTold)))
     return { end, ...(noted === 0 && { accepted: end }), verdict: nothingMissingVerdict };

@@ -1,5 +1,5 @@
 /**
- * Decides whether one folder of an archive has sales that this host's data lacks. At an ordinary start, the comparison
+ * Decides whether one folder of an archive has changes that this host's data lacks. At an ordinary start, the comparison
  * only lists object keys and reads one log entry. It replays the folder's log only if that is inconclusive.
  */
 
@@ -21,21 +21,19 @@ import { readAcceptedLosses } from "../shipping/accepted.ts";
 import { compareLogWithArchive, type LogComparison } from "./compare-log.ts";
 import type { LocalHistory, StoredReplica } from "./local-history.ts";
 import {
-  classifyCommandsAfter,
-  findMissingSales,
-  hasSales,
+  findMissingChanges,
+  findRequestsAfter,
+  hasChanges,
   type KnownChanges,
-  type MissingSales,
-} from "./missing-sales.ts";
-import { findLastChange } from "./other-changes.ts";
+  type MissingChanges,
+} from "./missing-changes.ts";
 
 export type FolderVerdict =
-  /** No sales are missing. If other changes are, `lastChange` is the mark of the last one (other-changes.ts). */
-  | { readonly kind: "clear"; readonly isNewerRestore?: boolean; readonly lastChange?: string }
+  | { readonly kind: "clear"; readonly isNewerRestore?: boolean }
   | { readonly kind: "unchecked"; readonly reason: string }
-  /** The folder has sales that the local data lacks, and their histories are or may be related. */
-  | { readonly kind: "missing"; readonly sales: MissingSales }
-  /** The archived market has the same name as the local one, but the local data has none of its sales. */
+  /** The folder has changes that the local data lacks, and their histories are or may be related. */
+  | { readonly kind: "missing"; readonly changes: MissingChanges }
+  /** The archived market has the same name as the local one, but the local data has none of its changes. */
   | { readonly kind: "unrelated"; readonly summary: MarketSummary };
 
 /** The resources that a comparison may use only while the market is stopped on all hosts. */
@@ -62,19 +60,6 @@ export interface LocalData {
 
 export const nothingMissingVerdict: FolderVerdict = { kind: "clear" };
 
-/**
- * The verdict on a history without missing sales. The market lacks the entries after `index` from the time `fromMs` on,
- * or none if that is `undefined`.
- */
-export async function clearVerdict(
-  archive: ArchivedMarket,
-  index: number,
-  fromMs: number | undefined,
-): Promise<FolderVerdict> {
-  const lastChange = fromMs === undefined ? undefined : await findLastChange(archive, index, fromMs);
-  return lastChange === undefined ? nothingMissingVerdict : { kind: "clear", lastChange };
-}
-
 /** Turns an error into the verdict "unchecked": a failed comparison must not keep the market from starting. */
 export const uncheckedVerdict = (error: unknown): FolderVerdict => ({
   kind: "unchecked",
@@ -84,17 +69,12 @@ export const uncheckedVerdict = (error: unknown): FolderVerdict => ({
 const errorReason = (error: unknown): string =>
   (error instanceof Error ? error.message : `${error}`).replace(/\.$/, "");
 
-/** `replayed` is the result of a replay that found no sales before `problem` stopped it. */
-function unknownSalesVerdict(
-  inventory: ArchiveInventory,
-  problem: string,
-  replayed?: MissingSales,
-): FolderVerdict {
+function unknownChangesVerdict(inventory: ArchiveInventory, problem: string): FolderVerdict {
   const untilMs = lastArchivedTimeMs(inventory);
-  return { kind: "missing", sales: { ...replayed, orders: 0, holds: 0, others: 0, untilMs, problem } };
+  return { kind: "missing", changes: { orders: 0, others: 0, untilMs, problem } };
 }
 
-export const openArchivedMarket = async ({ objects }: MarketFolder): Promise<ArchivedMarket> => ({
+const openArchivedMarket = async ({ objects }: MarketFolder): Promise<ArchivedMarket> => ({
   objects,
   inventory: await listArchiveInventory(objects),
 });
@@ -119,7 +99,7 @@ export async function compareReplicaLogs(
 /**
  * Compares the local data with a history in this market's folder. Use it when no replica's log contains the last
  * archived entry. `isForked` is true if the local and the archived history are already known to have forked.
- * With a `sharedIndex` above 0, the sales can be counted without a database.
+ * With a `sharedIndex` above 0, the changes can be counted without a database.
  */
 export async function compareOwnFolder(
   folder: MarketFolder,
@@ -128,8 +108,8 @@ export async function compareOwnFolder(
   isForked: boolean,
   { sharedIndex, acceptedIndex }: Required<Pick<KnownChanges, "sharedIndex" | "acceptedIndex">>,
 ): Promise<{ readonly verdict: FolderVerdict; readonly isForked: boolean }> {
-  const failed = (problem: unknown, replayed?: MissingSales) => ({
-    verdict: isForked ? unknownSalesVerdict(end, errorReason(problem), replayed) : uncheckedVerdict(problem),
+  const failed = (problem: unknown) => ({
+    verdict: isForked ? unknownChangesVerdict(end, errorReason(problem)) : uncheckedVerdict(problem),
     isForked,
   });
   try {
@@ -140,29 +120,27 @@ export async function compareOwnFolder(
     if (stopped?.history === undefined && after === 0)
       return failed("this host's log has diverged from the log in the archive");
     const archive = await openArchivedMarket(folder);
-    if (isForked && after > 0 && (await classifyCommandsAfter(archive, after)) === "harmless")
-      return { verdict: await clearVerdict(archive, after, 0), isForked };
+    if (isForked && after > 0 && (await findRequestsAfter(archive, after)) === "none")
+      return { verdict: nothingMissingVerdict, isForked };
     const has = stopped?.history?.has ?? (() => false);
-    const known = { has, hasOriginal: has, carried: {}, sharedIndex, acceptedIndex };
-    const sales = await findMissingSales(archive, known, stopped && (() => stopped.scratchFor(folder)));
-    if (hasSales(sales)) return { verdict: { kind: "missing", sales }, isForked: true };
-    if (sales.problem !== undefined) return failed(sales.problem, sales);
-    const verdict = await clearVerdict(archive, after, sales.firstLackedMs);
-    return { verdict, isForked: isForked || sales.lacksChanges };
+    const sharedAtMostThrough = isForked ? 0 : Number.POSITIVE_INFINITY;
+    const known = { has, hasOriginal: has, carried: {}, sharedIndex, acceptedIndex, sharedAtMostThrough };
+    const changes = await findMissingChanges(archive, known, stopped && (() => stopped.scratchFor(folder)));
+    if (hasChanges(changes)) return { verdict: { kind: "missing", changes }, isForked: true };
+    if (changes.problem !== undefined) return failed(changes.problem);
+    return { verdict: nothingMissingVerdict, isForked: isForked || changes.isForked };
   } catch (error) {
     return failed(error);
   }
 }
 
-/**
- * Checks a folder for sales before a new market is created. A folder that is too large or too damaged to replay is
- * reported as possibly having sales.
- */
+/** A new market would lack every change of an archived one with its name. An unreadable part may have such changes. */
 export async function compareForNewMarket(folder: MarketFolder, name: string): Promise<FolderVerdict> {
   const summary = await summarizeIfNameMatches(folder, name);
-  return summary !== undefined && mayHaveSold(summary)
-    ? { kind: "unrelated", summary }
-    : nothingMissingVerdict;
+  if (summary === undefined) return nothingMissingVerdict;
+  const isUnused =
+    !mayHaveSold(summary) && (await findRequestsAfter(await openArchivedMarket(folder), 0)) === "none";
+  return isUnused ? nothingMissingVerdict : { kind: "unrelated", summary };
 }
 
 /**
@@ -193,13 +171,8 @@ export async function compareOtherFolder(
   const { objects } = folder;
   if (acceptedIndex > 0) {
     const inventory = { ...end, segments: await listSegments(objects, acceptedIndex) };
-    if ((await classifyCommandsAfter({ objects, inventory }, acceptedIndex)) === "harmless") {
-      const lastChange = await findLastChange({ objects, inventory }, acceptedIndex);
-      const origin = lastChange && (await readArchivedOrigin(objects).catch(() => undefined));
-      return origin && areRelated(data.origin, origin)
-        ? { kind: "clear", lastChange }
-        : nothingMissingVerdict;
-    }
+    if ((await findRequestsAfter({ objects, inventory }, acceptedIndex)) === "none")
+      return nothingMissingVerdict;
   }
   const [own, other] = [data.origin, await readArchivedOrigin(objects)];
   if (other === undefined)
@@ -212,9 +185,10 @@ export async function compareOtherFolder(
     if (summary.isExact) return nothingMissingVerdict;
   }
   const verdict = await compareByReplay(folder, data, shared ?? 0, acceptedIndex);
+  // An unrelated market has taken nothing away from this one. Only its sales matter, because both may sell the same units.
+  const hasNoOrders = verdict.kind === "missing" && verdict.changes.orders === 0 && !verdict.changes.problem;
+  if (shared === undefined) return hasNoOrders ? nothingMissingVerdict : verdict;
   if (verdict.kind !== "clear") return verdict;
-  // Of an unrelated market, only sales matter.
-  if (shared === undefined) return nothingMissingVerdict;
   const isNewerRestore = acceptedIndex === 0 && lastRestoredAtMs(other) > lastRestoredAtMs(own);
   return { ...verdict, isNewerRestore };
 }
@@ -225,7 +199,7 @@ const lastRestoredAtMs = ({ restorations }: Pick<MarketOrigin, "restorations">):
 
 /**
  * Compares the local data with an archive folder whose market is unknown, because the folder has no full copy of the
- * state. The local data may have been restored from that market, so only the folder's sales after the last local
+ * state. The local data may have been restored from that market, so only the folder's requests after the last local
  * restore count as missing.
  */
 async function compareUnidentifiedFolder(
@@ -233,15 +207,14 @@ async function compareUnidentifiedFolder(
   { origin }: LocalData,
   acceptedIndex: number,
 ): Promise<FolderVerdict> {
-  const isSelling =
-    (await classifyCommandsAfter(archive, acceptedIndex, lastRestoredAtMs(origin))) === "selling";
-  return isSelling
-    ? unknownSalesVerdict(archive.inventory, noFullCopyReason)
+  const hasRequests = (await findRequestsAfter(archive, acceptedIndex, lastRestoredAtMs(origin))) === "found";
+  return hasRequests
+    ? unknownChangesVerdict(archive.inventory, noFullCopyReason)
     : uncheckedVerdict(noFullCopyReason);
 }
 
 /**
- * Replays another market's archived log to find sales that the local data lacks. The two markets have the same history
+ * Replays another market's archived log to find changes that the local data lacks. The two markets have the same history
  * up to the position `shared`, where a restore separated them.
  */
 async function compareByReplay(
@@ -260,14 +233,14 @@ async function compareByReplay(
     hasOriginal: history?.has ?? (() => true),
     carried: maxPerKey(restorations.map(({ carriedThrough = {} }) => carriedThrough)),
     acceptedIndex,
+    sharedAtMostThrough: shared,
   };
-  const sales = await findMissingSales(archive, known, stopped && (() => stopped.scratchFor(folder)));
-  if (hasSales(sales)) return { kind: "missing", sales };
-  if (sales.problem === undefined) return await clearVerdict(archive, acceptedIndex, sales.firstLackedMs);
-  const isSelling =
-    sales.end.position >= shared &&
-    (await classifyCommandsAfter(archive, Math.max(sales.end.index, acceptedIndex))) === "selling";
-  return isSelling
-    ? unknownSalesVerdict(archive.inventory, sales.problem, sales)
-    : uncheckedVerdict(sales.problem);
+  const changes = await findMissingChanges(archive, known, stopped && (() => stopped.scratchFor(folder)));
+  if (hasChanges(changes)) return { kind: "missing", changes };
+  const { problem, end } = changes;
+  if (problem === undefined) return nothingMissingVerdict;
+  const hasRequests =
+    end.position >= shared &&
+    (await findRequestsAfter(archive, Math.max(end.index, acceptedIndex))) === "found";
+  return hasRequests ? unknownChangesVerdict(archive.inventory, problem) : uncheckedVerdict(problem);
 }

@@ -1,5 +1,5 @@
 /**
- * An archive comparison looks for sales that are in the archive but missing from this host's data. This file records
+ * An archive comparison looks for changes that are in the archive but missing from this host's data. This file records
  * what it finds: in small JSON files on this host (the "notes"), and as warnings that stay until the operator
  * acknowledges them.
  */
@@ -13,7 +13,6 @@ import { describeOrderCount } from "../reading/market-summary.ts";
 import { readAcceptedLosses, writeAcceptedLoss } from "../shipping/accepted.ts";
 import { updateForkNote } from "../shipping/fork-note.ts";
 import { raiseWarning, withdrawWarning } from "../shipping/local-notes.ts";
-import { indexOfMark } from "../timelines/marks.ts";
 import { listTimelines, timelineWithMark } from "../timelines/timelines.ts";
 import {
   type ComparisonContext,
@@ -23,16 +22,12 @@ import {
 } from "./compare-archive.ts";
 import type { FolderVerdict, LocalData } from "./compare-folder.ts";
 import { readFolderNote, readStartNote, writeFolderNote } from "./comparison-notes.ts";
-import { hasSales, type MissingSales, type SalesCount } from "./missing-sales.ts";
-import { changeWarning, changeWarningPrefix, readWarnedMarks } from "./other-changes.ts";
+import { hasChanges, type MissingChanges } from "./missing-changes.ts";
 
-export function describeMissingSales(sales: SalesCount & Partial<MissingSales>): string {
-  const { orders, holds, others, untilMs, problem } = sales;
+export function describeMissingChanges({ orders, others, untilMs, problem }: MissingChanges): string {
   const counts = [
     orders > 0 && countWithNoun(orders, "order"),
-    holds > 0 && countWithNoun(holds, "open hold"),
-    others > 0 &&
-      countWithNoun(others, "shipment, refund or cancellation", "shipments, refunds or cancellations"),
+    others > 0 && countWithNoun(others, orders > 0 ? "other change" : "change"),
   ]
     .filter(Boolean)
     .join(" and ");
@@ -41,9 +36,9 @@ export function describeMissingSales(sales: SalesCount & Partial<MissingSales>):
   return `${counts === "" ? "an unknown number of orders" : `at least ${counts}`} ${until} (${problem})`;
 }
 
-/** Whether the comparison found definite missing sales, as opposed to only suspecting that some are missing. */
-export function hasDefiniteMissingSales(verdict: FolderVerdict): boolean {
-  if (verdict.kind === "missing") return hasSales(verdict.sales);
+/** Whether the comparison found missing changes, as opposed to only suspecting some. */
+export function hasDefiniteMissingChanges(verdict: FolderVerdict): boolean {
+  if (verdict.kind === "missing") return hasChanges(verdict.changes);
   return verdict.kind === "unrelated" && (verdict.summary.orders > 0 || verdict.summary.hasHolds === true);
 }
 
@@ -56,8 +51,8 @@ export function warningForFinding({
 }: ComparisonFinding): ArchiveWarning | undefined {
   if (verdict.kind === "unchecked") {
     return {
-      title: "was not checked for sales that this market lacks",
-      meaning: `${location} could not be compared at the last attempt: ${verdict.reason}. If it has sales that this market lacks, those units may be sold twice.`,
+      title: "was not checked for changes that this market lacks",
+      meaning: `${location} could not be compared at the last attempt: ${verdict.reason}. If it has changes that this market lacks, units may be sold twice, and erased data may be back.`,
       advice:
         "This warning ends when the comparison succeeds. If it keeps failing, make sure that this data directory has the market's newest data.",
       isProvisional: true,
@@ -67,17 +62,19 @@ export function warningForFinding({
     if (!verdict.isNewerRestore) return undefined;
     return {
       title: "has a newer restore of this market",
-      meaning: `The restored market in ${location} had sold nothing when it was last compared. Once it sells, units may be sold twice, and \`up\` will refuse this data directory.`,
+      meaning: `The restored market in ${location} had changed nothing when it was last compared. Once it does, units may be sold twice, and \`up\` will refuse this data directory.`,
       advice:
         "Stop one of the two markets. If the restore is only a trial, start it without --archive, or make it with `restore --staging`.",
     };
   }
-  const sales =
-    verdict.kind === "missing" ? describeMissingSales(verdict.sales) : describeOrderCount(verdict.summary);
+  const changes =
+    verdict.kind === "missing"
+      ? describeMissingChanges(verdict.changes)
+      : describeOrderCount(verdict.summary);
   return {
-    title: `${hasDefiniteMissingSales(verdict) ? "has" : "may have"} sales that this market lacks, so units may be sold twice`,
-    meaning: `${location} has ${sales}.${of === "own" ? "" : " Once all hosts are stopped, `up` refuses this data directory until you acknowledge that the market continues without those sales."}`,
-    advice: `If those sales come from a copy or a trial, stop that one. ${quoteCommand("recover")} counts the sales of both sides, and shows the choices.`,
+    title: `${hasDefiniteMissingChanges(verdict) ? "has" : "may have"} changes that this market lacks`,
+    meaning: `${location} has ${changes}. Here, units may be sold twice, revoked keys may work, and erased data may be back.${of === "own" ? "" : " Once all hosts are stopped, `up` refuses this data directory until you acknowledge that the market continues without those changes."}`,
+    advice: `If those changes come from a copy or a trial, stop that one. ${quoteCommand("recover")} counts the orders of both sides, and shows the choices.`,
     ...(of === "other" && end !== undefined && { accepts: { id, index: end } }),
   };
 }
@@ -92,9 +89,6 @@ export async function recordFinding(
   isStart: boolean,
 ): Promise<void> {
   const { id, of, verdict, end, accepted, isForked } = finding;
-  // The notes below hide these changes from the next comparison, so the warning must be stored first.
-  const aboutChanges = changeWarning(finding);
-  if (aboutChanges !== undefined) await raiseWarning(notes, changeWarningPrefix + id, aboutChanges);
   if (isForked !== undefined) await updateForkNote(notes, location, isForked ? end : undefined);
   if (accepted !== undefined) await writeAcceptedLoss(notes, id, accepted);
   const before = await readFolderNote(notes, finding);
@@ -116,7 +110,7 @@ export async function recordFinding(
 }
 
 /**
- * Repeats the check for missing sales while the market runs. `mark` is that of the market's newest segment.
+ * Repeats the check for missing changes while the market runs. `mark` is that of the market's newest segment.
  */
 export async function compareWhileRunning(
   storage: ObjectStorage,
@@ -148,11 +142,6 @@ async function shareAcceptedLosses(
   const objects = (timelines.length === 0 ? whole : timelineWithMark(timelines, mark))?.objects;
   if (objects === undefined) return;
   const decided = await readAcceptedLosses(objects);
-  for (const [id, index] of accepted) {
-    if (index <= (decided[id] ?? 0)) continue;
-    const timeline = timelines.find(({ marks }) => marks.has(id));
-    const warned = timeline && (await readWarnedMarks(comparison.notes, { id, of: "other", timeline }));
-    const isUndecided = [...(warned?.values() ?? [])].some((each) => indexOfMark(each) <= index);
-    await writeAcceptedLoss(objects, id, index, { isUndecided });
-  }
+  for (const [id, index] of accepted)
+    if (index > (decided[id] ?? 0)) await writeAcceptedLoss(objects, id, index);
 }

@@ -27,6 +27,8 @@ export interface CopyFolder {
 export interface FullCopy extends CopyFolder {
   readonly index: number;
   readonly bytes: number;
+  /** Set if the copy is no part of the archive, but a backup file that a restore reads in its place. */
+  readonly file?: BackupFile;
 }
 
 const partKey = (folder: string, part: number): string => `${folder}part-${`${part}`.padStart(6, "0")}`;
@@ -81,6 +83,7 @@ async function readPart(
 
 /** Presents the parts of a full copy as one backup file, which should be read sequentially. */
 export function openCopyAsFile(objects: MarketObjects, copy: FullCopy): BackupFile {
+  if (copy.file !== undefined) return copy.file;
   const isWhole = hasAllParts(copy);
   let held: { readonly part: number; readonly bytes: Uint8Array } | undefined;
   return {

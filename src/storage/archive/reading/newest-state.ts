@@ -143,6 +143,15 @@ export async function* readChangesAfter(
     yield* decodeRange(rows, readChangeRow);
 }
 
+/** The time of the change at this position, if there is one. */
+export async function timeOfChange(
+  state: ReplayedMarket,
+  changePosition: number,
+): Promise<number | undefined> {
+  const { value: row } = await readChangesAfter(state, position(Math.max(0, changePosition - 1))).next();
+  return row?.position === changePosition ? row.at : undefined;
+}
+
 /**
  * The position of the last change of `end` that another history `has` too. Histories that have diverged never
  * agree again, so a binary search finds it.

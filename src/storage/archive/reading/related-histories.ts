@@ -18,10 +18,11 @@ import { type ArchivedMarket, noFullCopyReason } from "./replay.ts";
 export interface NamedHistory extends ArchivedMarket {
   readonly id: string;
   readonly location: string;
+  /** The restores that led to the history, oldest first. */
+  readonly restorations: readonly Restoration[];
 }
 
 export interface RelatedHistory extends NamedHistory {
-  readonly restorations: readonly Restoration[];
   /**
    * Changes that this related market made up to this Unix time are not carried over. The operator has given them
    * up, and may have re-entered them by hand.
@@ -31,46 +32,63 @@ export interface RelatedHistory extends NamedHistory {
   readonly sharedThrough: number;
 }
 
-/**
- * Finds the archived markets that descend from the same original as the market to be restored. They are searched in the
- * folders beside `location`, the argument of `restore`. Returns none unless `location` is one market's folder.
- *
- * `accepted` maps a market's cluster id to the log index up to which the operator has accepted losing that market's
- * sales (shipping/accepted.ts). The history with the id `except` is left out of `related`.
- *
- * The histories of one folder use the same positions for different changes, so they are returned apart, as `forked`.
- */
+interface HistorySearch {
+  /** For each history's id, the log index up to which the operator has accepted losing it (shipping/accepted.ts). */
+  readonly accepted: Readonly<Record<string, number>>;
+  /** The location of the history that is restored, if that is in the archive. Its folder is not in `related`. */
+  readonly source?: string;
+  /** The id of a history to leave out of `related`. */
+  readonly except?: string | undefined;
+  warn(message: string): void;
+  onUnreadable(location: string, error: ArchiveFailure): void;
+}
+
+/** The histories of one folder use the same positions for different changes, so they are listed apart, as `forked`. */
+interface FoundHistories {
+  readonly related: readonly RelatedHistory[];
+  readonly forked: readonly NamedHistory[];
+}
+
+/** Searches the folders beside `location`, the argument of `restore`. Finds none unless that is one market's folder. */
 export async function findRelatedHistories(
   location: string,
   own: MarketOrigin,
-  accepted: Readonly<Record<string, number>>,
-  warn: (message: string) => void,
-  except?: string,
-): Promise<{ readonly related: readonly RelatedHistory[]; readonly forked: readonly NamedHistory[] }> {
-  const given = isUrl(location) ? location.replace(/\/+$/, "") : resolve(location);
-  const path = given.endsWith(`/${own.cluster}`) ? given : parseTimelineLocation(given).folder;
+  search: Omit<HistorySearch, "source" | "onUnreadable">,
+): Promise<FoundHistories> {
+  const source = isUrl(location) ? location.replace(/\/+$/, "") : resolve(location);
+  const path = source.endsWith(`/${own.cluster}`) ? source : parseTimelineLocation(source).folder;
   if (!path.endsWith(`/${own.cluster}`)) return { related: [], forked: [] };
-  const parent = dirname(path);
+  const onUnreadable = (place: string, { message }: Error): void =>
+    search.warn(
+      `${place} cannot be read: ${message}. If it holds another restored copy of this market, the new market could repeat that copy's shipments and refunds. Make it readable, and restore again.`,
+    );
+  return await findHistoriesIn(dirname(path), own, { ...search, source, onUnreadable });
+}
+
+/** Finds the histories in the archive that descend from the same original as the market `own`. */
+export async function findHistoriesIn(
+  archive: string,
+  own: MarketOrigin,
+  { accepted, source, except, warn, onUnreadable }: HistorySearch,
+): Promise<FoundHistories> {
   const unreadable =
     (place: string) =>
     (error: unknown): readonly never[] => {
       if (!(error instanceof ArchiveFailure)) throw error;
-      warn(
-        `${place} cannot be read: ${error.message}. If it holds another restored copy of this market, the new market could repeat that copy's shipments and refunds. Make it readable, and restore again.`,
-      );
+      onUnreadable(place, error);
       return [];
     };
-  const folders = await listWholeFolders(openArchive(parent, process.env, restoreRetries), parent).catch(
-    unreadable(parent),
+  const folders = await listWholeFolders(openArchive(archive, process.env, restoreRetries), archive).catch(
+    unreadable(archive),
   );
   const related: RelatedHistory[] = [];
   const forked: NamedHistory[] = [];
-  // The source's own folder has other histories only if `location` names one of its timelines.
-  for (const whole of folders.filter(({ id }) => id !== own.cluster || path !== given))
+  // The source's own folder has other histories only if `source` names one of its timelines.
+  for (const whole of folders.filter(({ location }) => location !== source))
     for (const folder of await splitIntoHistories(whole, true).catch(unreadable(whole.location))) {
-      if (folder.id !== whole.id && folder.location !== given)
+      if (folder.id !== whole.id && folder.location !== source)
         forked.push(...(await openTimeline(folder, own).catch(unreadable(folder.location))));
-      if (folder.id === except || whole.id === own.cluster) continue;
+      if (folder.id === except || (source !== undefined && whole.id === own.cluster)) continue;
       const acceptedIndex = accepted[folder.id] ?? 0;
       const opened = await openIfRelated(folder, own, acceptedIndex).catch(unreadable(folder.location));
       if (folder.id === whole.id) related.push(...opened);
@@ -83,10 +101,15 @@ export async function findRelatedHistories(
   return { related, forked };
 }
 
+const readOriginUnlessOwn = async ({ id, timeline, objects }: MarketFolder, own: MarketOrigin) =>
+  (timeline?.cluster ?? id) === own.cluster ? own : await readArchivedOrigin(objects);
+
 async function openTimeline(folder: MarketFolder, own: MarketOrigin): Promise<readonly NamedHistory[]> {
-  const other = folder.timeline?.cluster === own.cluster ? own : await readArchivedOrigin(folder.objects);
+  const other = await readOriginUnlessOwn(folder, own);
   if (other === undefined || !areRelated(own, other)) return [];
-  return [{ ...folder, inventory: await listArchiveInventory(folder.objects) }];
+  return [
+    { ...folder, inventory: await listArchiveInventory(folder.objects), restorations: other.restorations },
+  ];
 }
 
 async function openIfRelated(
@@ -94,10 +117,11 @@ async function openIfRelated(
   own: MarketOrigin,
   acceptedIndex: number,
 ): Promise<readonly RelatedHistory[]> {
-  const other = await readArchivedOrigin(folder.objects);
+  const other = await readOriginUnlessOwn(folder, own);
   if (other === undefined && lastArchivedIndex(await listArchiveInventory(folder.objects)) > acceptedIndex)
     throw new ArchiveFailure(noFullCopyReason);
-  const shared = other && lastCommonPosition(own, other);
+  const shared =
+    other?.cluster === own.cluster ? Number.POSITIVE_INFINITY : other && lastCommonPosition(own, other);
   if (other === undefined || shared === undefined) return [];
   const inventory = await listArchiveInventory(folder.objects);
   const ends = [...inventory.copies, ...inventory.segments.map(({ last, atMs }) => ({ index: last, atMs }))];

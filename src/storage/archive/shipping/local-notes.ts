@@ -73,7 +73,7 @@ export const withdrawWarning = (notes: MarketObjects, name: string): Promise<voi
   notes.delete(`${warningsFolder}${name}.json`);
 
 /**
- * Acknowledges and deletes all open archive warnings, and returns them. If a warning is about missing sales, their loss
+ * Acknowledges and deletes all open archive warnings, and returns them. If a warning is about missing changes, their loss
  * is recorded as accepted.
  */
 export async function acknowledgeWarnings(notes: MarketObjects): Promise<readonly ArchiveWarning[]> {

@@ -1,0 +1,41 @@
+/** Finds the units that a given-up history has put on sale or taken off sale after the fork, other than by selling them. */
+import { type JournalChange, schema } from "../../app/schema.ts";
+import { positionBeforeRestore } from "../../market/changes/actor.ts";
+import { defaultLocation } from "../../market/items/item-stock.ts";
+import { isFromRestore } from "../../storage/archive/reading/irreversible.ts";
+import { readChangesAfter } from "../../storage/archive/reading/newest-state.ts";
+import type { StockEdit } from "../plan/later-history.ts";
+import type { ComparedStates } from "./fork.ts";
+import { orderSurvivesRestore, originOf } from "./later-changes.ts";
+
+const editKinds: readonly JournalChange["kind"][] = [
+  "item-changed",
+  "units-transferred",
+  "units-written-off",
+];
+
+export async function findStockEdits({
+  atRestorePoint,
+  newest,
+  forkPosition,
+}: ComparedStates): Promise<readonly StockEdit[]> {
+  const edits: StockEdit[] = [];
+  const laterItems = new Set<number>();
+  for await (const row of readChangesAfter(newest, forkPosition)) {
+    for (const change of row.changes) if (change.kind === "item-added") laterItems.add(change.item.id);
+    // What an earlier restore wrote off for a parcel has no origin. This restore finds that parcel itself.
+    if (isFromRestore(row) && positionBeforeRestore(row) === undefined) continue;
+    // A kept order's cancellation is repeated together with its write-off.
+    const cancelled = row.changes.find((change) => change.kind === "order-cancelled");
+    if (cancelled && (await orderSurvivesRestore(atRestorePoint, cancelled))) continue;
+    const movements = row.changes.filter(({ kind }) => editKinds.includes(kind)).flatMap(schema.movements);
+    for (const [id, moved] of Map.groupBy(movements, (each) => each.id)) {
+      const units = moved.reduce((sum, { quantity }) => sum + quantity, 0);
+      const locations = moved.flatMap(({ quantity, location = defaultLocation }) =>
+        quantity < 0 ? location : [],
+      );
+      if (units !== 0 && !laterItems.has(id)) edits.push({ origin: originOf(row), id, units, locations });
+    }
+  }
+  return edits;
+}
