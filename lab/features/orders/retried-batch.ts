@@ -138,7 +138,7 @@ function recordAnswers(
     const { data, error } = fields(answers[i], "an answer of the batch");
     if (error === undefined) {
       const { number } = parseOrder(data);
-      const placed = { ...part.write.told(data), number };
+      const placed = { ...part.write.told(data, false), number };
       if (recordOutcome(scene, part, number))
         void fetchAndRecordPosition(clients, part, placed, { start, end });
       continue;
