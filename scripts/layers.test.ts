@@ -126,3 +126,15 @@ test("the layer check reports an import from a higher layer in any syntax: type 
     ),
   );
 });
+
+test("imports are found in and after `using` declarations", async () => {
+  const uses = [
+    'using file = await import("../ui/a.ts");',
+    'await using file = open(); await import("../ui/a.ts");',
+    'for (using file of await import("../ui/a.ts")) file.read();',
+  ];
+  for (const text of uses)
+    assert.deepEqual(await findLayerViolations({ "src/lib/a.ts": text, "src/ui/a.ts": "" }), [
+      "a folder of src imports only lower ranks: src/lib/a.ts → src/ui/a.ts",
+    ]);
+});

@@ -7,7 +7,18 @@
  */
 import { globSync } from "node:fs";
 import { dirname } from "node:path";
+import { Visitor } from "@swc/core/Visitor.js";
 import { cruise, type IModule } from "dependency-cruiser";
+
+// swc parses `using`, but the visitor that dependency-cruiser extends throws at it, as a statement and in a loop's head.
+for (const method of ["visitStatement", "visitPattern"]) {
+  const visit = Reflect.get(Visitor.prototype, method);
+  Reflect.set(Visitor.prototype, method, function (this: Visitor, node: { type: string; decls: [] }) {
+    if (node.type !== "UsingDeclaration") return visit.call(this, node);
+    this.visitVariableDeclarators(node.decls);
+    return node;
+  });
+}
 
 /**
  * For each of these folders, its subfolders from the lowest layer to the highest. A subfolder may import only those
