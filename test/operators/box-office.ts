@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { tick } from "../../src/app/fixture.test-support.ts";
 import {
   apply,
   type Command,
@@ -196,6 +197,15 @@ export class BoxOffice {
   async shipToArchive(folder: MarketObjects, wantsCopy: boolean): Promise<boolean> {
     const shipper = this.#archiver?.shipper;
     await shipper?.flush();
+    // Only `compact` leaves a log without its last entry. A replica would archive its next tick.
+    if (
+      shipper?.cursor === this.#state.last.index &&
+      shipper.lastSegment &&
+      shipper.lastSegment.last < shipper.cursor
+    ) {
+      await this.commit(tick);
+      await shipper.flush();
+    }
     if (!shipper?.isVerified || shipper.problem !== undefined) return false;
     const timelines = await listTimelines(folder);
     const objects = timelines.length === 0 ? folder : timelineWithMark(timelines, this.mark)?.objects;

@@ -136,6 +136,17 @@ test("during an archive outage, a replica keeps unarchived log entries up to a s
   assert.ok((await group.archivedThroughAfter(group.entries.length - 15)) >= group.entries.length - 6);
 });
 
+test("after a gap, the log's last entry is archived at once, so that a full copy can name its history", async () => {
+  const group = new FakeReplicaGroup();
+  const replica = group.startReplica(0);
+  await group.run(3, replica);
+  for (let i = 0; i < 5; i++) group.commitEntry();
+  Object.assign(replica.state, { applied: group.entries.length, compacted: group.entries.length - 2 });
+  await replica.shipper.flush();
+  assert.equal(replica.shipper.lastSegment?.last, group.entries.length);
+  assert.equal(group.warnings.filter(Boolean).length, 1);
+});
+
 test("the log shipper warns once when all objects of the archive have been deleted", async () => {
   const group = new FakeReplicaGroup();
   const replica = group.startReplica(0);

@@ -429,7 +429,8 @@ export class Shipper {
     if (last === undefined) {
       const isNew = this.#lastSegment?.last === this.#cursor && this.#segmentsAfterGap.length === 0;
       const warning = `The archive has a gap: the log no longer has the entries from ${first} on. A new full copy will be taken; moments between the gap and that copy cannot be restored.`;
-      this.#cursor = through;
+      // The last entry is tried too. Without a segment after the gap, the next full copy could pass for another history's.
+      this.#cursor = Math.max(first, through - 1);
       onGap(isNew ? warning : undefined);
       return;
     }
