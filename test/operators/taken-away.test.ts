@@ -18,7 +18,16 @@ import { readMarketOrigin } from "../../src/processes/inspection/market-origin.t
 import { decideStart } from "../../src/recovery/entrances/decide-start.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
 import { objectsInFolder } from "../../src/storage/archive/objects/objects.ts";
-import { deleteArchiveNotes } from "../../src/storage/archive/shipping/local-notes.ts";
+import { listSegments } from "../../src/storage/archive/objects/segment.ts";
+import { listHistoriesAt } from "../../src/storage/archive/reading/find-market.ts";
+import { writeAcceptedLoss } from "../../src/storage/archive/shipping/accepted.ts";
+import { updateForkNote } from "../../src/storage/archive/shipping/fork-note.ts";
+import {
+  deleteArchiveNotes,
+  openArchiveNotes,
+  raiseWarning,
+  readUnacknowledgedWarnings,
+} from "../../src/storage/archive/shipping/local-notes.ts";
 import { backdateArchive } from "../processes/archive.test-support.ts";
 import { BoxOffice, nextDistinctTimeMs, seatsMarket } from "./box-office.ts";
 import { request, unrevokedKeys } from "./clients.ts";
@@ -189,6 +198,43 @@ test("a test copy's edit stops every host until the operator continues, and no r
   );
   assert.deepEqual((await restore()).state, before);
 });
+
+for (const hasRunSince of [false, true])
+  test(`a revocation of which 2.0 only warned stops the start, ${hasRunSince ? "after" : "before"} the market has archived again`, async () => {
+    const { market, copy } = setUp();
+    const snapshot = copy();
+    await serve(market, removals["a revoked key"]);
+    const [lost] = await listHistoriesAt(folderOf(market));
+    const end = present((await listSegments(present(lost, "a history").objects)).at(-1), "a segment").last;
+    const notes = openArchiveNotes(snapshot);
+    if (hasRunSince) await serve(snapshot, setPrice, tick);
+    // These are the notes that 2.0 has left.
+    await deleteArchiveNotes(snapshot);
+    await updateForkNote(notes, archive, end);
+    for (const { id, timeline } of await listHistoriesAt(folderOf(market)))
+      if (timeline?.end === end) await writeAcceptedLoss(notes, id, end);
+    assert.equal(await findStartupRefusal(snapshot, archive), undefined, "these notes hide the revocation");
+    await raiseWarning(notes, "changes-1", {
+      title: "has changes that this market lacks",
+      meaning: "",
+      advice: "",
+    });
+
+    assert.match(`${await findStartupRefusal(snapshot, archive)}`, / 1 change until/);
+    const { choices, choose, text } = await runRecover(snapshot, archive);
+    assert.ok(
+      choices.some(({ action, served }) => action === "restore-log" && served),
+      text,
+    );
+    await choose(
+      present(
+        choices.find(({ action }) => action === "continue"),
+        text,
+      ),
+    );
+    assert.equal(await findStartupRefusal(snapshot, archive), undefined);
+    assert.equal((await readUnacknowledgedWarnings(notes)).size, 0);
+  });
 
 test("an empty directory does not replace a market that has only written stock off", async () => {
   const { market, newDirectory } = setUp();

@@ -4,7 +4,7 @@
  * a history's changes: all of them (`ID`), or those up to a log index (`ID@INDEX`).
  */
 
-import { writeStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
+import { listUndecidedNotes, writeStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
 import { recordFinding, warningForFinding } from "../../storage/archive/comparison/record-findings.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
 import {
@@ -42,6 +42,7 @@ export async function recordStart(
     );
   const notes = openArchiveNotes(start.data);
   try {
+    for (const key of await listUndecidedNotes(notes)) await notes.delete(key);
     const isStart = true;
     for (const finding of findings) await recordFinding({ notes, location }, finding, isStart);
     await writeStartNote(notes, {

@@ -9,7 +9,7 @@ import { CommandFailure } from "../../lib/command-line/command-failure.ts";
 import { type ComparisonFinding, compareArchive } from "../../storage/archive/comparison/compare-archive.ts";
 import type { LocalData } from "../../storage/archive/comparison/compare-folder.ts";
 import { listArchiveEnd } from "../../storage/archive/comparison/compare-log.ts";
-import { readStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
+import { listUndecidedNotes, readStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
 import { lastArchivedIndex, lastArchivedTimeMs } from "../../storage/archive/maintenance/inventory.ts";
 import { DirectoryObjects } from "../../storage/archive/objects/directory-objects.ts";
 import { openArchiveWithTimeout } from "../../storage/archive/objects/impatient-archive.ts";
@@ -40,7 +40,14 @@ export async function examineArchive(
   // *Notes* are small files in the data directory, with what this host has learned about the archive. If there is no
   // market, any notes were left by an interrupted start, and must not count.
   const notes = localData ? openArchiveNotes(data) : emptyNotes(data);
-  const common = { notes, name, ignored, data: localData, isThorough };
+  const areReliable = localData !== undefined && (await listUndecidedNotes(notes)).length === 0;
+  const common = {
+    notes: areReliable ? notes : emptyNotes(data),
+    name,
+    ignored,
+    data: localData,
+    isThorough,
+  };
   const compare = async (at: string): Promise<readonly ComparisonFinding[]> =>
     await compareArchive({ ...common, storage: openArchiveWithTimeout(at), location: at });
   const paths = { data, location };
@@ -48,7 +55,7 @@ export async function examineArchive(
   const lastStart = await readStartNote(notes);
   const { previousArchive, movedFrom } = await findLocationChange(paths, lastStart, marketId);
   const findings = (await isYetToBeCreated(paths)) ? [] : await compare(location);
-  // A newly configured archive contains no sales yet, so the previous archive is checked one last time.
+  // A newly configured archive contains no changes yet, so the previous archive is checked one last time.
   const previousFindings =
     previousArchive === undefined ? [] : await compare(previousArchive).catch(skipOnCommandFailure);
   const { archive, successorsThatRanLater } = await assessArchive(survey, findings);

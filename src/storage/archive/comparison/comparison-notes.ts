@@ -2,7 +2,7 @@
  * Reads and writes the results of earlier comparisons between a host's data and the archive. The host keeps them in
  * small files on its own disk (shipping/local-notes.ts).
  */
-import type { MarketObjects } from "../objects/objects.ts";
+import { listKeys, type MarketObjects } from "../objects/objects.ts";
 import { readNote, writeNote } from "../shipping/local-notes.ts";
 
 /**
@@ -31,7 +31,7 @@ export interface ComparedLocation {
 }
 
 export interface FolderNote {
-  /** The local data is known to contain all of this archive folder's orders up to this log index. */
+  /** The local data is known to contain all of this archive folder's changes up to this log index. */
   readonly clearThrough: number;
   /** True if this archive folder could not be compared, and the operator has been warned. */
   readonly isUnchecked: boolean;
@@ -50,6 +50,16 @@ export const writeFolderNote = (
   { id, location }: ComparedLocation,
   note: FolderNote,
 ): Promise<void> => writeNote(notes, `compared/${id}.json`, { ...note, location });
+
+/**
+ * Version 2.0 only warned of missing changes other than sales, and noted their history as compared or given up. While such
+ * a warning is open, returns its key and the keys of those notes, on which no comparison may rely.
+ */
+export async function listUndecidedNotes(notes: MarketObjects): Promise<readonly string[]> {
+  const keys = await listKeys(notes, "");
+  if (!keys.some((key) => key.startsWith("warnings/changes-"))) return [];
+  return keys.filter((key) => /^(accepted\/|compared\/|fork\.json|warnings\/changes-)/.test(key));
+}
 
 /**
  * Version 0.4 could create a new local market although the archive already held another market. If it did so for the
