@@ -3081,8 +3081,6 @@ export interface components {
         readonly WaitingListQuery: {
             /** @description Only the entries for this item. */
             readonly name?: string;
-            /** @description Only the entries for the item with this sku. It is an alternative to `name`. */
-            readonly sku?: string;
             /** @description Only the entries of this customer. */
             readonly customer?: string;
             /** @description The maximum number of results; by default 100. */

@@ -8,7 +8,7 @@ import { isOnSale } from "../../market/items/bundle-terms.ts";
 import { stocksTakenPerUnit } from "../../market/items/item-stock.ts";
 import { itemWithId, type Market, resolveItem, tableIndexOf } from "../../market/state/market.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
-import { hash, itemName, personalText, text } from "../../market/values/field-codecs.ts";
+import { hash, itemName, personalText } from "../../market/values/field-codecs.ts";
 import { currentHold } from "../holds/rules.ts";
 import { holdRow } from "../holds/tables.ts";
 import { waitlistedItemsUsing } from "./offers.ts";
@@ -133,7 +133,6 @@ export const entryFilter = {
   name: optional(1, itemName),
   customer: optional(2, personalText("a customer")),
   buyer: optional(4, personalText("a buyer")),
-  sku: optional(8, text("a sku")),
   after: varint(),
   limit: varint(),
 };
@@ -141,18 +140,16 @@ export const entryFilter = {
 /** Returns the matching entries, oldest first. */
 export function selectEntries(
   market: Market,
-  { name, sku, buyer, customer = buyer, after, limit }: RecordOf<typeof entryFilter>,
+  { name, buyer, customer = buyer, after, limit }: RecordOf<typeof entryFilter>,
 ): EntryRow[] {
   const { byItem } = tableIndexOf(market, waitingListTable);
-  const named = name === undefined ? undefined : ({ kind: "name", name } as const);
-  const wanted = sku === undefined ? named : ({ kind: "sku", sku } as const);
-  const item = wanted && resolveItem(market, wanted);
+  const item = name === undefined ? undefined : resolveItem(market, { kind: "name", name });
   const lists =
-    wanted === undefined
+    name === undefined
       ? [...byItem.values()]
       : [(item && byItem.get(item.id)) ?? new Map<number, EntryRow[]>()];
   const matches = (row: EntryRow): boolean =>
-    (wanted === undefined || row.item === item?.id) && (buyer ?? row.customer) === row.customer;
+    (name === undefined || row.item === item?.id) && (buyer ?? row.customer) === row.customer;
   const groups =
     customer === undefined
       ? lists.flatMap((groups) => [...groups.values()])

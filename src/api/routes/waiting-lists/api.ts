@@ -13,14 +13,13 @@ import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { recordedFactsSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { respondPage } from "../../http/pages/next-link.ts";
 import { renderListPage, serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import { allowOperators, allowScopesOrOpenMarket, callerAudience } from "../../http/request/caller.ts";
 import { rejectRequest } from "../../http/request/http-context.ts";
 import { isVisibleToCaller, otherCustomerProblem } from "../../http/request/own-customer.ts";
-import { malformed, problem, rulesVersionProblem } from "../../http/request/problem.ts";
+import { malformed, problem } from "../../http/request/problem.ts";
 import { noBody, type Route, route, submit } from "../../http/route.ts";
 import { integerIn, sku, text } from "../../http/schemas/fields.ts";
 import {
@@ -185,7 +184,6 @@ const routes: readonly Route<HoldLimits>[] = [
     allow: { ...allowOperators("read", "checkout"), buyers: true },
     query: {
       name: parameter("Only the entries for this item.", text),
-      sku: parameter("Only the entries for the item with this sku. It is an alternative to `name`.", sku),
       customer: parameter("Only the entries of this customer.", text),
       limit,
       after: parameter(
@@ -197,12 +195,6 @@ const routes: readonly Route<HoldLimits>[] = [
     handle({ context, http, query }) {
       const foreign = otherCustomerProblem(http, query.customer);
       if (foreign !== undefined) return rejectRequest(http, foreign);
-      if (query.sku !== undefined) {
-        if (query.name !== undefined)
-          return rejectRequest(http, malformed("give either name or sku, but not both"));
-        const early = rulesVersionProblem(context.replicas.rules, recordedFactsSince);
-        if (early !== undefined) return rejectRequest(http, early);
-      }
       const { limit: size = requestLimits.pageDefault, after = 0, ...filter } = query;
       const { buyer } = http.caller.actor ?? {};
       const entries = {

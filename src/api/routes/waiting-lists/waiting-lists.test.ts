@@ -259,14 +259,3 @@ test("cancelling with `restock: false` writes off a bundle's components, and is 
   const { id } = await ok("POST /holds", { name: "Rare", quantity: 1 }, ann);
   await refused("forbidden", `DELETE /holds/${id}`, { restock: false }, ann);
 });
-
-test("the waiting list of an item is found by its sku", async (t) => {
-  const { join, waiting, add, refused } = await startShopWithSoldOutItem(t, { sku: "R-1" });
-  await add("Other", { quantity: 0 });
-  await join("ann");
-  await join("ann", { name: "Other" });
-  for (const query of ["?sku=R-1", "?sku=R-1&customer=ann"])
-    assert.deepEqual(await waiting(query), ["1 ann 1 Rare"]);
-  assert.deepEqual(await waiting("?sku=R-2"), []);
-  await refused("malformed", "GET /waiting-list?sku=R-1&name=Other");
-});
