@@ -2,7 +2,8 @@
  * Defines the lessons of docs/course, and how to detect that a reader has completed one. The reader begins a lesson by
  * placing an order whose `reference` names the lesson. The other steps are looked up in the market's events and log,
  * relative to that order. So steps of one lesson never count for another, and the reader's pace and other activity do
- * not matter. A step's sentence states only what the log or an event records. This module does no I/O; evidence.ts collects the data.
+ * not matter. A step's sentence states only what the log or an event records. This module does no I/O;
+ * evidence.ts collects the data.
  */
 import type { ClusterStatus, ProcessRow } from "../../src/protocol/process.ts";
 import type { EventHistory } from "./event-history.ts";

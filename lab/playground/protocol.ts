@@ -106,8 +106,8 @@ export interface PlaygroundView {
   readonly link: string | undefined;
   /**
    * Present while the playground replays recorded actions, from a shared URL or after a `seek`. Any action of the user
-   * but `next-step` ends the replay, and discards the rest of the record. The run is between two recorded actions, at `previousMs` and `nextMs`. Its start
-   * and its end stand in for a missing one.
+   * but `next-step` ends the replay, and discards the rest of the record. The run is between two recorded actions, at
+   * `previousMs` and `nextMs`. Its start and its end stand in for a missing one.
    */
   readonly replay: { readonly previousMs: number; readonly nextMs: number } | undefined;
   readonly buyers: number;

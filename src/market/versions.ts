@@ -152,7 +152,8 @@ export const safeDefaultsSince = 16;
 
 /**
  * From this version:
- * - An erasure ends the customer's holds, and a release also takes their old price from late payments.
+ * - An erasure ends the customer's holds. A late payment is refunded after an erasure, or after a release and a new price.
+ * - Two variants of a product cannot get the same options, and a new sale cannot have opened long ago.
  */
 export const recordedFactsSince = 17;
 

@@ -148,9 +148,7 @@ function archivedLocationOf(source: string, { facts }: Survey): string | undefin
   return readable.find(({ isContinued }) => isContinued)?.location;
 }
 
-/**
- * Opens the histories that served customers before `served` did (B in the example at the top).
- */
+/** Opens the histories that served customers before `served` did (B in the example at the top). */
 async function openServedEarlier(
   choice: Choice,
   survey: Survey,

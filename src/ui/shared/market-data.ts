@@ -36,8 +36,8 @@ export interface LoadState<Data> {
 
 /**
  * A hook that calls `load` whenever `key` changes. It reloads every `everyMs`, unless the page is hidden, a load is
- * running, or a dialog is open, which would vanish with its row. The previous data stays available during a reload and after a failed one, so callers should show `failure`
- * beside it.
+ * running, or a dialog is open, which would vanish with its row. The previous data stays available during a reload and
+ * after a failed one, so callers should show `failure` beside it.
  */
 export function useAsyncData<Data>(
   key: string,

@@ -38,9 +38,8 @@ export interface ReplyView<R> {
   /** Builds the `data` field of the HTTP reply. */
   show(reply: R, context: ViewContext): object;
   /**
-   * When a repeated request gets the stored reply, this reads what is true now
-   * from a replica whose state is as recent as `freshness` requires. Calls `then` exactly once, with
-   * `undefined` if no replica answers.
+   * When a repeated request gets the stored reply, this reads what is true now from a replica whose state is as
+   * recent as `freshness` requires. Calls `then` exactly once, with `undefined` if no replica answers.
    */
   complete?(
     reply: R,

@@ -39,7 +39,7 @@ export interface ComparisonContext {
   readonly storage: ObjectStorage;
   readonly location: string;
   readonly notes: MarketObjects;
-  /** The values of the flag `--ignore-archived`: the archived markets whose orders the operator has given up. */
+  /** The values of the flag `--ignore-archived`: the archived markets whose changes the operator has given up. */
   readonly ignored: readonly string[];
   /** The market's name. */
   readonly name: string;
@@ -61,7 +61,7 @@ export interface ComparisonFinding extends ComparedLocation {
    */
   readonly end?: number;
   /**
-   * The operator has given up the orders in this archive folder up to this log index. Absent if the host has
+   * The operator has given up the changes in this archive folder up to this log index. Absent if the host has
    * already recorded that decision.
    */
   readonly accepted?: number;
@@ -72,7 +72,7 @@ export interface ComparisonFinding extends ComparedLocation {
   readonly isForked?: boolean;
   /** The history that was compared. Absent for the archive as a whole. */
   readonly objects?: MarketObjects;
-  /** The value for `ignored` that gives up this history, with whatever it sells later. */
+  /** The value for `ignored` that gives up this history, with whatever it changes later. */
   readonly acceptWhole?: string | undefined;
 }
 
@@ -292,7 +292,7 @@ async function examineOtherFolder(
   const { clearThrough } = await readFolderNote(notes, folder);
   const known = Math.max(noted, clearThrough);
   if (exempt === Number.POSITIVE_INFINITY) {
-    // Record the folder's last log index, so that the orders up to that index stay ignored when the operator next
+    // Record the folder's last log index, so that the changes up to that index stay ignored when the operator next
     // starts without `--ignore-archived`.
     const end = await listArchiveEnd(objects, known).then(lastArchivedIndex, () => 0);
     return { verdict: nothingMissingVerdict, ...(end > noted && { accepted: end }) };

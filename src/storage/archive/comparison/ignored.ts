@@ -6,7 +6,7 @@
 import type { MarketFolder } from "../reading/market-summary.ts";
 
 /**
- * Returns the log index up to which the operator has told `up --ignore-archived` to ignore an archived market's sales.
+ * Returns the log index up to which the operator has told `up --ignore-archived` to ignore an archived market's changes.
  * `id` is that market's cluster id. Returns 0 if `ignored` does not name it.
  */
 export function lastIgnoredIndex(ignored: readonly string[], id: string): number {
