@@ -25,6 +25,15 @@ test("an answered question stays in its place until it is asked again, and an op
   assert.deepEqual(shown(withAskedQuestions(answered, ask("quantity"))), ["quantity"]);
 });
 
+test("a question that is asked anew about other rows replaces the old one, and loses its answer", () => {
+  const asked = withAskedQuestions(none, ask("moved@3fa9c1d2", "moved-7@3fa9c1d2"));
+  const answered = withAnswer(withAnswer(asked, 0, "moved@3fa9c1d2=each"), 1, "moved-7@3fa9c1d2=skip");
+  assert.deepEqual(shown(withAskedQuestions(answered, ask("moved@00000000"))), [
+    "moved",
+    "moved-7@3fa9c1d2=skip",
+  ]);
+});
+
 test("questions can be answered in any order, but changing an answer drops the later ones", () => {
   const asked = withAskedQuestions(none, ask("quantity", "rows"));
   const answered = withAnswer(withAnswer(asked, 1, "rows=add"), 0, "quantity=A");

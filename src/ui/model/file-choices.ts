@@ -89,13 +89,15 @@ export const answersOf = ({ remedies = [] }: Finding): readonly Remedy[] =>
  * `column` with the value `price=Cost` has the subject "column price", and `sheet` always has the subject "sheet".
  */
 function subjectOf(parameter: string, value = ""): string {
-  const [key] = value.split("=");
+  const [key = ""] = value.split("=");
+  // In `moved@3fa9c1d2=counted`, the part after `@` binds the answer to what was asked. The question is the same.
+  if (parameter === "answer") return `answer ${key.split("@")[0]}`;
   // `newLocation` says that the file's location `key` is new, and `sameLocation` says that the market already has it.
   // The two parameters contradict each other, so they share one subject.
   if (parameter === "newLocation" || parameter === "sameLocation") return `location ${key}`;
   // Several columns can have one of these fields.
   if (parameter === "column" && /^(?:ignore|options|bin)=/.test(value)) return `column ${value}`;
-  return parameter === "answer" || parameter === "column" ? `${parameter} ${key}` : parameter;
+  return parameter === "column" ? `column ${key}` : parameter;
 }
 
 /** Splits a value of the parameter `column`, such as `price=Cost`. A heading that the table knows becomes its number. */
