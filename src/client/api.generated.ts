@@ -1357,7 +1357,7 @@ export interface components {
             }[];
         };
         /** @description `kind` tells which. Later versions may add more. */
-        readonly Change: components["schemas"]["ItemAdded"] | components["schemas"]["ItemChanged"] | components["schemas"]["ItemRestocked"] | components["schemas"]["OrderPlaced"] | components["schemas"]["OrderCancelled"] | components["schemas"]["UnitsWrittenOff"] | components["schemas"]["OrderFulfilled"] | components["schemas"]["FulfillmentCancelled"] | components["schemas"]["OrderRefunded"] | components["schemas"]["RefundReversed"] | components["schemas"]["TrackingChanged"] | components["schemas"]["OrderChanged"] | components["schemas"]["UnitsReturned"] | components["schemas"]["UnitsRebooked"] | components["schemas"]["PaymentChanged"] | components["schemas"]["MoneyMoved"] | components["schemas"]["PayoutRecorded"] | components["schemas"]["PurchaseSettled"] | components["schemas"]["HoldMade"] | components["schemas"]["HoldChanged"] | components["schemas"]["HoldExtended"] | components["schemas"]["HoldEnded"] | components["schemas"]["CustomerErased"] | components["schemas"]["ChangeCarried"] | components["schemas"]["KeyAdded"] | components["schemas"]["KeyChanged"] | components["schemas"]["AccessChanged"] | components["schemas"]["LocationAdded"] | components["schemas"]["UnitsTransferred"] | components["schemas"]["ProductChanged"] | components["schemas"]["SaleChanged"] | components["schemas"]["WaitingListJoined"] | components["schemas"]["WaitingListLeft"] | components["schemas"]["WaitingListChanged"] | components["schemas"]["OffersChanged"] | components["schemas"]["HoldOffered"] | components["schemas"]["HoldRetaken"] | components["schemas"]["RefundDue"] | components["schemas"]["PaymentRefused"];
+        readonly Change: components["schemas"]["ItemAdded"] | components["schemas"]["ItemChanged"] | components["schemas"]["ItemRestocked"] | components["schemas"]["OrderPlaced"] | components["schemas"]["OrderCancelled"] | components["schemas"]["UnitsWrittenOff"] | components["schemas"]["OrderFulfilled"] | components["schemas"]["FulfillmentCancelled"] | components["schemas"]["OrderRefunded"] | components["schemas"]["RefundReversed"] | components["schemas"]["TrackingChanged"] | components["schemas"]["OrderChanged"] | components["schemas"]["UnitsReturned"] | components["schemas"]["UnitsRebooked"] | components["schemas"]["PaymentChanged"] | components["schemas"]["MoneyMoved"] | components["schemas"]["PayoutRecorded"] | components["schemas"]["PurchaseSettled"] | components["schemas"]["HoldMade"] | components["schemas"]["HoldChanged"] | components["schemas"]["HoldExtended"] | components["schemas"]["HoldEnded"] | components["schemas"]["CustomerErased"] | components["schemas"]["ChangeCarried"] | components["schemas"]["KeyAdded"] | components["schemas"]["KeyChanged"] | components["schemas"]["AccessChanged"] | components["schemas"]["LocationAdded"] | components["schemas"]["UnitsTransferred"] | components["schemas"]["ProductChanged"] | components["schemas"]["SaleChanged"] | components["schemas"]["WaitingListJoined"] | components["schemas"]["WaitingListLeft"] | components["schemas"]["WaitingListChanged"] | components["schemas"]["OffersChanged"] | components["schemas"]["HoldOffered"] | components["schemas"]["HoldRetaken"] | components["schemas"]["RefundDue"] | components["schemas"]["PaymentRefused"] | components["schemas"]["PaymentDoubted"];
         readonly PackingOrder: {
             readonly number: number;
             /** Format: date-time */
@@ -2853,6 +2853,21 @@ export interface components {
             /** @description Why Bazaar refused to create an order for a buyer's payment. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the hold does not have the version or total that your confirmation expected. `paid-twice` means that another payment came first. `price-changed` means that the hold was released, and a price is no longer the hold's. `customer-erased` means that the hold's customer was erased. Any other value, such as `insufficient-stock`, says why the units can no longer be bought. */
             readonly cause: string;
             /** @description In a `payment-refused` change: the reference of the payment for which Bazaar refused to create an order. It is empty if the customer was erased. */
+            readonly reference: string;
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly PaymentDoubted: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "payment-doubted";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            readonly hold: components["schemas"]["Hold"];
+            /** @description In a `payment-doubted` change: a reference that was answered with `payment-in-doubt`. It may be a second payment for the hold's order, so let a person check it. It is empty if the customer was erased. */
             readonly reference: string;
             readonly by?: components["schemas"]["Actor"];
             readonly note?: string;

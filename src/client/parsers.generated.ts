@@ -1802,6 +1802,15 @@ export function parsePaymentRefused(value: unknown) {
   };
 }
 
+export function parsePaymentDoubted(value: unknown) {
+  const from = f.fields(value, "PaymentDoubted");
+  return {
+    kind: f.word<"payment-doubted">(from, "kind"),
+    hold: f.nested(parseHold)(from, "hold"),
+    reference: f.text(from, "reference"),
+  };
+}
+
 export function parseOrdersUnfinishedError_orders(value: unknown) {
   const from = f.fields(value, "OrdersUnfinishedError.orders");
   return {
@@ -1883,6 +1892,7 @@ export const changeParsers = {
   "hold-retaken": parseHoldRetaken,
   "refund-due": parseRefundDue,
   "payment-refused": parsePaymentRefused,
+  "payment-doubted": parsePaymentDoubted,
 };
 
 /** The fields that explain a refusal, keyed by its reason. */

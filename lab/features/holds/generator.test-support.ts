@@ -4,6 +4,7 @@ import * as fc from "fast-check";
 import type { CommandOf } from "../../../src/app/schema.ts";
 import type { holds } from "../../../src/features/holds/feature.ts";
 import type { Hash128 } from "../../../src/lib/hash128.ts";
+import { orderNumber } from "../../../src/lib/units.ts";
 import { type CommandGenerator, metadataChange, requestId, writeOff } from "../generator.test-support.ts";
 import { placeCommand } from "../orders/generator.test-support.ts";
 
@@ -21,8 +22,15 @@ const holdCommand: fc.Arbitrary<CommandOf<"hold">> = fc
     unitsMax: 40,
   }));
 const confirmCommand: fc.Arbitrary<CommandOf<"confirm-hold">> = fc
-  .tuple(requestId, holdId, fc.option(fc.constant("paid")), fc.option(fc.constantFrom(1, 2), { freq: 2 }))
-  .map(([id, hold, reference, version]) => ({
+  .tuple(
+    requestId,
+    holdId,
+    fc.option(fc.constantFrom("paid", "paid again")),
+    fc.option(fc.constantFrom(1, 2), { freq: 2 }),
+    fc.constantFrom({}, {}, { order: orderNumber(0) }),
+  )
+  .map(([id, hold, reference, version, loaded]) => ({
+    ...loaded,
     kind: "confirm-hold",
     id,
     hold,

@@ -67,12 +67,14 @@ function findHoldLifecycleViolation(
 ): string | undefined {
   const kinds = history
     .map(({ kind }) => (kind === "hold-offered" ? "hold-made" : kind))
-    .filter((kind) => kind !== "payment-refused");
+    .filter((kind) => kind !== "payment-refused" && kind !== "payment-doubted");
   if (kinds.indexOf("hold-made") !== 0 || kinds.lastIndexOf("hold-made") !== 0) return "was not made once";
   const end = kinds.indexOf("hold-ended");
   const isPaidLate = kinds.at(-1) === "hold-retaken" || kinds.at(-1) === "refund-due";
   if (end >= 0 && end !== kinds.length - (isPaidLate ? 2 : 1)) return "changed after its end";
   const hold = history.at(-1)?.hold;
+  const doubts = history.filter(({ kind }) => kind === "payment-doubted").length;
+  if (doubts !== new Set(hold?.marks?.doubted).size) return "does not have each payment in doubt once";
   if (hold?.end?.how !== "confirmed") return undefined;
   const order = orders[hold.end.order ?? -1];
   if (order === undefined || confirmed.has(order.number)) return "became no order of its own";

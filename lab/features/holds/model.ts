@@ -26,6 +26,7 @@ type FinalState = Exclude<HoldState, "active">;
 
 const finalStatesByReason: ReadonlyMap<unknown, FinalState> = new Map([
   ["hold-confirmed", "confirmed"],
+  ["payment-in-doubt", "confirmed"],
   ["hold-released", "released"],
   ["hold-expired", "expired"],
 ]);

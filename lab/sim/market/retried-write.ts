@@ -88,8 +88,12 @@ export async function writeUntilAnswered(
       const operation = recordAnswer(clients, { ...options, key }, outcome, start);
       clients.answered(operation);
       // Only reuse idempotency keys that the client chose. The market may forget a key that it assigned as soon as the
-      // answer is delivered.
-      if (options.key !== undefined && schedule.chance(repeatChance))
+      // answer is delivered. A payment in doubt decides nothing, and leaves its key unused.
+      if (
+        options.key !== undefined &&
+        schedule.chance(repeatChance) &&
+        operation.reason !== "payment-in-doubt"
+      )
         void reuseIdempotencyKey(clients, { ...options, key: options.key });
       return operation;
     }

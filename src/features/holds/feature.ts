@@ -16,7 +16,7 @@ import { minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { linePartsOf } from "../../market/tables/order-line.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { orderWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
-import { journalSince, stockSince } from "../../market/versions.ts";
+import { journalSince, recordedFactsSince, stockSince } from "../../market/versions.ts";
 import {
   addLineItemsToWriteSet,
   checkSingleLineOrder,
@@ -27,6 +27,7 @@ import { invalidAdjustments, lineRefusals, placedReply, shippedBeforeRestore } f
 import { unitsWrittenOff, writeOffField } from "../orders/write-off.ts";
 import { annotateHold } from "./annotate-hold.ts";
 import { changeHold } from "./change-hold.ts";
+import { checkOtherPayment, otherPaymentRefusals, paymentDoubted } from "./other-payments.ts";
 import {
   describeHold,
   holdCannotGrow,
@@ -42,7 +43,14 @@ import {
   refundRefusal,
   releasedReply,
 } from "./replies.ts";
-import { changeHoldBody, confirmationBody, extensionBody, holdBody, holdRules } from "./requests.ts";
+import {
+  changeHoldBody,
+  confirmationBody,
+  extensionBody,
+  holdBody,
+  holdOrderField,
+  holdRules,
+} from "./requests.ts";
 import {
   confirmHold,
   currentHold,
@@ -131,20 +139,33 @@ const confirmCommand = command({
   ...commandDefaults,
   kind: "confirm-hold",
   code: 13,
-  since: (request) => Math.max(journalSince, minRulesForAdjustments(request)),
-  body: confirmationBody,
+  since: (request) =>
+    request.order === undefined
+      ? Math.max(journalSince, minRulesForAdjustments(request))
+      : recordedFactsSince,
+  body: { ...confirmationBody, ...holdOrderField },
+  loads: ({ order }) => (order === undefined ? loadsNothing() : { orders: [order] }),
   affects(request, writeSet) {
     affectsHeldItems(request, writeSet);
     writeSet.forecast.orders++;
   },
   workIn: estimateCostOfHeldComponents,
   replies: [placedReply],
-  refusals: [...inactiveHoldRefusals, holdChanged, invalidAdjustments, refundRefusal, shippedBeforeRestore],
-  changes: [holdEnded, orderPlaced],
+  refusals: [
+    ...inactiveHoldRefusals,
+    holdChanged,
+    invalidAdjustments,
+    refundRefusal,
+    shippedBeforeRestore,
+    ...otherPaymentRefusals,
+  ],
+  changes: [holdEnded, paymentDoubted, orderPlaced],
   decide(transaction, request) {
     const { market } = transaction;
+    const hold = currentHold(market, request.hold);
     return (
-      checkShippedBeforeRestore(market, request, currentHold(market, request.hold)) ??
+      checkShippedBeforeRestore(market, request, hold) ??
+      checkOtherPayment(transaction, hold, request) ??
       confirmHold(transaction, request)
     );
   },

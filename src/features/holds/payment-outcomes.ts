@@ -4,11 +4,13 @@
  * deleted when the customer is erased.
  */
 import { formatHash, hash128 } from "../../lib/hash128.ts";
+import { isFromBuyerOrStranger } from "../../market/changes/stranger.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
 import type { HoldRow } from "./tables.ts";
 
 /**
- * Maximum number of refused payments that a hold records. Further payments get `too-many-payments`, which is not
- * recorded.
+ * Maximum number of refused payments that a hold records, and also of payments in doubt. Further payments get
+ * `too-many-payments`, which is not recorded.
  */
 export const refusedPaymentsMax = 16;
 
@@ -22,6 +24,17 @@ export function paymentDigest({ hold }: HoldRow, reference: string): number {
   const [low, high] = hash128(encoder.encode(formatHash(hold) + reference));
   return (high >>> 16) * 2 ** 32 + (low >>> 0);
 }
+
+/**
+ * Whether a confirmation without `ifExpired` names a payment. Only the shop names payments, and the hold's own reference
+ * may be a basket's id.
+ */
+export const namesPayment = (
+  transaction: Transaction,
+  hold: HoldRow,
+  reference: string | undefined,
+): reference is string =>
+  reference !== undefined && reference !== hold.reference && !isFromBuyerOrStranger(transaction);
 
 /** Whether a hold's outcome is final: it has become an order, or a refund is due. */
 export const hasFinalOutcome = (hold: HoldRow | undefined): boolean =>

@@ -5,17 +5,16 @@
  * The market keeps ended holds in memory only for a while. For an older hold, the front-end looks up the hold's latest
  * state in the journal (the stored history of changes), and names that journal row in the command.
  */
-import { optional, type RecordOf, varint } from "../../lib/codec.ts";
+import { type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { orderPlaced } from "../../market/changes/order-changes.ts";
 import { type AnyCommand, command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import type { Policy } from "../../market/core/policy.ts";
-import { wasCorrectedTo } from "../../market/money/order-payment.ts";
 import { changeHasKey } from "../../market/state/changes-page.ts";
 import { type Market, tableIndexOf } from "../../market/state/market.ts";
 import { type AnyRefusal, asTransient, refusal, reply } from "../../market/state/reply.ts";
-import { loadJournalRow, loadOrderState, type Transaction } from "../../market/state/transaction.ts";
+import { loadJournalRow, type Transaction } from "../../market/state/transaction.ts";
 import { moveLineAndAddVolume } from "../../market/stock/ledger.ts";
 import { minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
@@ -26,6 +25,7 @@ import { checkAndAllocateLines } from "../orders/place-order.ts";
 import { invalidAdjustments, placedReply, shippedBeforeRestore } from "../orders/replies.ts";
 import { addOrderFromHold, checkConfirmation, holdChangedRefusal } from "./confirmation.ts";
 import { affectsHeldItems } from "./feature.ts";
+import { doubtPayment, isPaymentOfHold, otherPaymentRefusals, paymentDoubted } from "./other-payments.ts";
 import {
   hasFinalOutcome,
   paymentDigest,
@@ -52,7 +52,7 @@ import {
   keyedByHold,
   refundRefusal,
 } from "./replies.ts";
-import { confirmationBody, holdRules } from "./requests.ts";
+import { confirmationBody, holdOrderField, holdRules } from "./requests.ts";
 import { convertHoldToOrder, estimateCostOfHeldComponents, expireHold, storeEndedHold } from "./rules.ts";
 import {
   checkShippedBeforeRestore,
@@ -76,8 +76,7 @@ const settleHoldCommandFields = {
    * the position of the newest row that it found for the hold, or 0 if it found none.
    */
   recorded: excludeFromRetryHash(varint<Position>()),
-  /** The order that another payment has made of the hold. Staff may since have corrected its payment to this one. */
-  order: excludeFromRetryHash(optional(256, varint<OrderNumber>())),
+  ...holdOrderField,
 };
 export type Settlement = RecordOf<typeof settleHoldCommandFields>;
 
@@ -241,22 +240,13 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
   if (reference === undefined || !holdRules.of(market).keepsPayments)
     return changed ?? settleHold(transaction, hold, request);
   const payment = paymentDigest(hold, reference);
-  // `first` is the digest of the payment that decided the hold's outcome. If none was recorded, the order's reference
-  // decides. Older rules assume that it was this payment.
-  const { payment: first = payment, refundCause, refused = [] } = hold.marks ?? {};
-  const state = order !== undefined && order === hold.end?.order && loadOrderState(transaction, order);
-  const isCorrectedId = state && wasCorrectedTo(state, reference);
-  const isUnrecorded =
-    hold.end?.order !== undefined && !hold.marks?.isSettled && hold.marks?.payment === undefined;
-  const isFirst =
-    isUnrecorded && holdRules.of(market).refusesOtherPayments
-      ? reference === (state ? state.order : hold).reference
-      : first === payment;
-  if (hasFinalOutcome(hold) ? isFirst || isCorrectedId : changed === undefined)
+  const { refundCause, refused = [], isSettled } = hold.marks ?? {};
+  if (
+    hasFinalOutcome(hold) ? isPaymentOfHold(transaction, hold, { reference, order }) : changed === undefined
+  )
     return settleHold(transaction, hold, request, payment);
-  // A confirmation without `ifExpired` may have named nothing, a basket or a checkout session, whose only payment this is.
-  if (hold.end?.order !== undefined && !hold.marks?.isSettled && holdRules.of(market).keepsConfirmedPayment)
-    return { reason: "payment-in-doubt", order: hold.end.order } as const;
+  if (hold.end?.order !== undefined && !isSettled && holdRules.of(market).keepsConfirmedPayment)
+    return doubtPayment(transaction, hold, hold.end.order, { reference, order });
   // Invalid amounts indicate a bug in the shop's program. Record no outcome for the payment, so that the shop can send
   // it again with correct amounts.
   if (changed?.reason === "invalid-adjustments") return changed;
@@ -303,11 +293,10 @@ const settleCommand = command({
     invalidAdjustments,
     refundRefusal,
     shippedBeforeRestore,
-    refusal("too-many-payments", 160, {}),
-    asTransient(refusal("payment-in-doubt", 163, { order: varint<OrderNumber>() })),
+    ...otherPaymentRefusals,
     asTransient(refusal("hold-unloaded", 121, {})),
   ],
-  changes: [holdEnded, holdRetaken, refundDue, paymentRefused, orderPlaced],
+  changes: [holdEnded, holdRetaken, refundDue, paymentRefused, paymentDoubted, orderPlaced],
   decide(transaction, request) {
     const { market } = transaction;
     const found =

@@ -3,9 +3,9 @@
  * point-in-time restore keeps these records even if they come after its target time.
  */
 
-import { type Codec, optional, record, type ValueOf } from "../../lib/codec.ts";
+import { type Codec, type CodecValue, optional, record, type ValueOf } from "../../lib/codec.ts";
 import { ticks } from "../../lib/units.ts";
-import { change } from "../../market/changes/change.ts";
+import { type ChangeKind, change } from "../../market/changes/change.ts";
 import { withoutCustomer } from "../../market/changes/erased-rows.ts";
 import { affectsAllItems, command, loadsNothing } from "../../market/core/command.ts";
 import type { IrreversibleChange } from "../../market/core/feature.ts";
@@ -47,7 +47,7 @@ const paymentReference = record("a payment", { payment: optional(1, personalText
  * Encodes a hold together with a payment's reference. The reference is part of the hold's row, so that erasing the
  * customer removes it too.
  */
-const holdWithPayment: Codec<HoldRow & { readonly payment?: string }> = {
+export const holdWithPayment: Codec<HoldRow & { readonly payment?: string }> = {
   write(writer, row) {
     holdRow.write(writer, row);
     paymentReference.write(writer, row);
@@ -100,14 +100,11 @@ function withRefusedPayment(hold: HoldRow, payments: readonly RefusedPayment[] =
   return { ...hold, marks: { ...hold.marks, refused: [...(hold.marks?.refused ?? []), ...added] } };
 }
 
-/**
- * Records that a payment for the hold was refused, and must be refunded. The deadline for late payments does not move,
- * and until then another payment can still turn the hold into an order.
- */
-export function refusePayment(
+/** Stores a hold that has recorded a payment, and reports that payment. The deadline for late payments does not move. */
+export function storeHoldWithPayment(
   transaction: Transaction,
+  kind: ChangeKind<{ kind: string; hold: CodecValue<typeof holdWithPayment> }>,
   hold: HoldRow,
-  refused: RefusedPayment,
   reference: string | undefined,
 ): void {
   const { end, marks } = hold;
@@ -115,12 +112,25 @@ export function refusePayment(
     end: holdEndMovedToNow(transaction.market, end),
     marks: { ...marks, retakeBefore: latePaymentDeadline(hold, end) },
   };
-  const stored = withRefusedPayment({ ...hold, ...renewed }, [refused]);
+  const stored = { ...hold, ...renewed };
   putRow(transaction, holdsTable, stored);
-  recordChange(transaction, paymentRefused, {
+  recordChange(transaction, kind, {
     hold: reference === undefined ? stored : { ...stored, payment: reference },
   });
   evictOldestEndedHolds(transaction);
+}
+
+/**
+ * Records that a payment for the hold was refused, and must be refunded. Until the deadline for late payments, another
+ * payment can still turn the hold into an order.
+ */
+export function refusePayment(
+  transaction: Transaction,
+  hold: HoldRow,
+  refused: RefusedPayment,
+  reference: string | undefined,
+): void {
+  storeHoldWithPayment(transaction, paymentRefused, withRefusedPayment(hold, [refused]), reference);
 }
 
 /**

@@ -1,6 +1,7 @@
 /** The request bodies for holds, and their limits. */
 
 import { integer, optional, varint } from "../../lib/codec.ts";
+import type { OrderNumber } from "../../lib/units.ts";
 import { excludeFromRetryHash } from "../../market/core/command.ts";
 import { defineRuleSet } from "../../market/rules.ts";
 import { adjustments } from "../../market/tables/order-details.ts";
@@ -64,6 +65,9 @@ export const confirmationBody = {
   metadata: optional(64, metadata),
 };
 
+/** The order that another payment has made of the hold. Staff may since have corrected its payment to this one. */
+export const holdOrderField = { order: excludeFromRetryHash(optional(256, varint<OrderNumber>())) };
+
 export const changeHoldBody = {
   hold: hash,
   lines: requestedLines,
@@ -125,6 +129,8 @@ export const holdRules = defineRuleSet(
     refusesOtherPayments: false,
     /** Whether an erasure or a release also stops late payments (voided-holds.ts). */
     voidsHolds: false,
+    /** Whether a payment in doubt is in the feed, and `confirm-hold` tells it from a repeat (other-payments.ts). */
+    recordsDoubts: false,
   },
   {
     [journalSince]: { activeHoldLinesMax: 100_000 },
@@ -141,6 +147,6 @@ export const holdRules = defineRuleSet(
       distrustsBuyersReference: true,
       refusesOtherPayments: true,
     },
-    [recordedFactsSince]: { voidsHolds: true },
+    [recordedFactsSince]: { voidsHolds: true, recordsDoubts: true },
   },
 );

@@ -12,7 +12,6 @@ import type { RecordOf, ValueOf } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { ticks } from "../../lib/units.ts";
 import type { ChangeKind } from "../../market/changes/change.ts";
-import { isFromBuyerOrStranger } from "../../market/changes/stranger.ts";
 import { type Market, resolveItem, tableIndexOf } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
@@ -31,7 +30,7 @@ import {
   type ConfirmationMismatch,
   checkConfirmation,
 } from "./confirmation.ts";
-import { paymentDigest, paymentRefusalCause } from "./payment-outcomes.ts";
+import { namesPayment, paymentDigest, paymentRefusalCause } from "./payment-outcomes.ts";
 import {
   holdEnded,
   holdExtended,
@@ -107,12 +106,7 @@ export function confirmHold(
   const { reference } = request;
   const cause = paymentRefusalCause(hold, reference);
   if (cause !== undefined) return { reason: "refund-due", cause };
-  // Only the shop names payments, and the hold's own reference may be a basket's id.
-  const isPayment =
-    holdRules.of(market).keepsConfirmedPayment &&
-    reference !== undefined &&
-    reference !== hold.reference &&
-    !isFromBuyerOrStranger(transaction);
+  const isPayment = holdRules.of(market).keepsConfirmedPayment && namesPayment(transaction, hold, reference);
   const paid = isPayment
     ? { ...hold, marks: { ...hold.marks, payment: paymentDigest(hold, reference) } }
     : hold;

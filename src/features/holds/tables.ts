@@ -99,6 +99,8 @@ export const holdRow = record("a hold", {
       hasBuyersReference: optional(4096, constant(true)),
       /** Set if the hold had a customer, and ended without an order. If it has none now, the customer was erased. */
       hadCustomer: optional(8192, constant(true)),
+      /** The digests of the payments that the feed has reported as in doubt (other-payments.ts). */
+      doubted: optional(16384, list(varint(), 1)),
       /**
        * For a hold that is an offer to a waiting customer: the original waiting-list entry. It is put back on the list
        * if the shop withdraws the offer.

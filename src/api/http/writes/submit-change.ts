@@ -14,6 +14,7 @@ import {
 } from "../request/http-context.ts";
 import { readJson } from "../request/json-body.ts";
 import type { WriteOutcomeCounts } from "../request/metrics.ts";
+import type { Problem } from "../request/problem.ts";
 import type { SubmissionCallback, SubmissionResult } from "../services/replica-client.ts";
 import type { ChangeContext, ViewContext } from "./change-context.ts";
 import {
@@ -59,6 +60,8 @@ export interface AnswerOptions extends Pick<ViewContext, "showOrder"> {
    * or returns. By default it shows the order as it was placed.
    */
   readonly showCurrentOrder?: OrderView;
+  /** May return a step that answers the request in place of this error. Use it only for transient refusals. */
+  readonly followUp?: (problem: Problem) => (() => void) | undefined;
 }
 
 /**
@@ -88,6 +91,11 @@ export function submitChange(
     const delayMs = Math.max(answering.delayMs ?? 0, pauseBeforeRenderingMs(settlement));
     let isReading = false;
     const answer = (result: ChangeResult): void => {
+      const next = result.kind === "problem" ? answering.followUp?.(result.problem) : undefined;
+      if (next !== undefined) {
+        markRepliesKeptOrDelivered(identity, 200, [result]);
+        return runRequestStep(http, next);
+      }
       countResult(counts, result);
       if (isReading) recordWait(http, "read replica", settledMs + delayMs);
       if (readFields === undefined || result.kind === "problem")

@@ -52,7 +52,7 @@ import {
   holdReply,
   newHoldBody,
 } from "./schemas.ts";
-import { settleHold } from "./settle-hold.ts";
+import { settleHold, submitConfirmation } from "./settle-hold.ts";
 
 const defaultHoldSeconds = 600;
 
@@ -239,7 +239,7 @@ const routes: readonly Route<HoldLimits>[] = [
         ...(version !== undefined && version > 1 && { version }),
       };
       return ifExpired === undefined
-        ? submit(call, { kind: "confirm-hold", ...request })
+        ? submitConfirmation(call, { kind: "confirm-hold", ...request })
         : settleHold(call, request);
     },
   }),
@@ -275,7 +275,8 @@ export const api = featureApi({
     },
     "hold-confirmed": {
       ...endedHoldRefusal,
-      meaning: "The hold has already been confirmed. `order` is the number of the order that it became.",
+      meaning:
+        "The hold has already been confirmed. `order` is the number of the order that it became. A confirmation that names another payment gets `payment-in-doubt` instead.",
       facts: { order: integer },
       message: ({ order }) => `This hold was confirmed before, as order ${order}. Nothing was ordered again.`,
     },

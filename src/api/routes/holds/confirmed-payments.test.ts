@@ -15,11 +15,16 @@ async function startShop(t: TestContext, options?: WorldOptions) {
   await shop.add("Coat", { quantity: 1000, priceMinor: 11_900 });
   const newHold = async (fields: object = {}): Promise<string> =>
     `POST /holds/${(await shop.ok("POST /holds", { ...coat, ...fields })).id}/confirm`;
-  const refusedPayments = async (): Promise<string[]> =>
+  const paymentsInFeed = (kind: string) => async (): Promise<string[]> =>
     (await shop.ok("GET /changes?after=0&limit=1000")).flatMap((change: Record<string, string>) =>
-      change.kind === "payment-refused" ? change.reference : [],
+      change.kind === kind ? change.reference : [],
     );
-  return { ...shop, newHold, refusedPayments };
+  return {
+    ...shop,
+    newHold,
+    refusedPayments: paymentsInFeed("payment-refused"),
+    doubtedPayments: paymentsInFeed("payment-doubted"),
+  };
 }
 
 const callback = (reference: string, more: object = {}) => ({ ifExpired: "retake", reference, ...more });
@@ -36,6 +41,79 @@ test("after a confirmation without ifExpired, another reference is refused until
   assert.equal((await ok(confirm, callback("pay-1"), key)).reference, "pay-1");
   await refused("payment-in-doubt", confirm, callback("pay-2"));
   assert.deepEqual(await refusedPayments(), []);
+});
+
+test("without ifExpired, another payment's id has its own answer and is in the feed once, and a repeat keeps its answer", async (t) => {
+  const { ok, refused, newHold, refusedPayments, doubtedPayments } = await startShop(t);
+  for (const [i, first] of [{ reference: "pay-1" }, callback("pay-1")].entries()) {
+    const [confirm, other] = [await newHold({ reference: "basket" }), { reference: `other-${i}` }];
+    const { number } = await ok(confirm, first);
+    for (const headers of [{}, {}, { "idempotency-key": `key-${i}` }, { "idempotency-key": `key-${i}` }])
+      assert.equal((await refused("payment-in-doubt", confirm, other, headers)).order, number);
+    for (const reference of ["pay-1", "basket", undefined])
+      await refused("hold-confirmed", confirm, { reference });
+    for (const reference of [other.reference, `corrected-${i}`]) {
+      await ok(`POST /orders/${number}/payment`, { paid: "provider", reference });
+      await refused("hold-confirmed", confirm, { reference });
+    }
+  }
+  assert.deepEqual([await doubtedPayments(), await refusedPayments()], [["other-0", "other-1"], []]);
+});
+
+test("under the rules of 2.0, another payment's id is answered as a repeat, and after the upgrade it is in doubt", async (t) => {
+  const { ok, refused, newHold, upgrade, doubtedPayments } = await startShop(t, { rules: 16 });
+  const confirm = await newHold();
+  await ok(confirm, { reference: "pay-1" });
+  await refused("hold-confirmed", confirm, { reference: "pay-2" });
+  await refused("payment-in-doubt", confirm, callback("pay-3"));
+  assert.deepEqual(await doubtedPayments(), []);
+  await upgrade();
+  await refused("payment-in-doubt", confirm, { reference: "pay-2" });
+  assert.deepEqual(await doubtedPayments(), ["pay-2"]);
+});
+
+test("a stranger puts no payment in doubt into the feed, the shop at most 16 for a hold, and an erasure clears them", async (t) => {
+  const asShop = { authorization: "Bearer the-shop-s-token" };
+  const { ok, refused } = await shopFor(t, { token: "the-shop-s-token" });
+  const { id } = await ok("POST /holds", { name: "FishCo", quantity: 1, customer: "ada" });
+  const confirm = `POST /holds/${id}/confirm`;
+  const doubted = async (): Promise<string[]> =>
+    (await ok("GET /changes?after=0&limit=1000", undefined, asShop)).flatMap(
+      ({ kind, reference }: Record<string, string>) => (kind === "payment-doubted" ? reference : []),
+    );
+  await ok(confirm, { reference: "paid" }, asShop);
+  await refused("hold-confirmed", confirm, { reference: "a stranger's text" });
+  await refused("payment-in-doubt", confirm, callback("a stranger's text"));
+  const references = Array.from({ length: 16 }, (_, i) => `pay-${i}`);
+  for (const reference of references) await refused("payment-in-doubt", confirm, { reference }, asShop);
+  await refused("too-many-payments", confirm, { reference: "pay-16" }, asShop);
+  assert.deepEqual(await doubted(), references);
+  await ok("POST /customers/forget", { customer: "ada", force: true }, asShop);
+  await refused("payment-in-doubt", confirm, { reference: "pay-0" }, asShop);
+  assert.deepEqual(await doubted(), Array(16).fill(""));
+});
+
+test("in drawn confirmations, the feed names each payment, and only the first is ever answered as a repeat", async (t) => {
+  const { send, newHold, refusedPayments, doubtedPayments } = await startShop(t);
+  const [random, toRefund, toCheck] = [seededRandom(145), new Set<string>(), new Set<string>()];
+  for (let i = 0; i < byDepth(25, 60); i++) {
+    const confirm = await newHold(random() < 0.5 ? { reference: `basket-${i}` } : {});
+    let first: { readonly reference: string; readonly isPlain: boolean } | undefined;
+    for (let calls = integerBetween(random, 2, 7); calls > 0; calls--) {
+      const [reference, isPlain] = [`pay-${i}-${integerBetween(random, 1, 3)}`, random() < 0.5];
+      const { data, error } = await send(confirm, isPlain ? { reference } : callback(reference));
+      let expected = first !== undefined && isPlain ? "hold-confirmed" : reference;
+      first ??= { reference, isPlain };
+      if (reference !== first.reference) {
+        const isCertain = toRefund.has(reference) || !(isPlain || first.isPlain);
+        (isCertain ? toRefund : toCheck).add(reference);
+        expected = isCertain ? "refund-due" : "payment-in-doubt";
+      }
+      assert.equal(error?.reason ?? data.reference, expected, reference);
+    }
+  }
+  assert.ok(toRefund.size > 3 && toCheck.size > 10);
+  assert.deepEqual([await refusedPayments(), await doubtedPayments()], [[...toRefund], [...toCheck]]);
 });
 
 test("a confirmation that keeps or repeats the hold's reference, or comes from a stranger, names no payment", async (t) => {

@@ -43,15 +43,15 @@ export const api = featureApi({
     "payment-in-doubt": {
       status: 409,
       meaning:
-        "The hold became `order` by a confirmation that lacked `ifExpired` or a `reference`, and did not name this payment. Bazaar cannot tell whether that was for another payment. Check at your provider before you refund.",
+        "The hold became `order` by a confirmation that did not name this payment. One of the two confirmations lacked `ifExpired` or a `reference`, so Bazaar cannot tell whether the buyer has paid twice. The feed shows the payment as `payment-doubted`. Check at your provider before you refund.",
       facts: { order: integer },
       message: ({ order }) =>
-        `This hold became order ${order} by a confirmation that lacked ifExpired or a reference. Nothing was decided. If that was for another payment, refund this one. Otherwise send this payment's id to POST /orders/${order}/payment, and repeat this request. From now on, send ifExpired and the payment's id with every confirmation.`,
+        `This hold became order ${order} by a confirmation that did not name this payment, and one of the two confirmations lacked ifExpired or a reference. Nothing was decided. If the buyer has paid twice, refund this payment. If the order names no real payment, send this payment's id to POST /orders/${order}/payment, and repeat this request. From now on, send ifExpired and the payment's id with every confirmation.`,
     },
     "too-many-payments": {
       status: 409,
       meaning: `You tried to confirm a hold with a payment that cannot become an order. Bazaar normally records such a payment, but this hold already has the maximum of ${refusedPaymentsMax} such records. Before you refund the payment, find out why so many payments arrive for one hold.`,
-      message: `This payment cannot become an order, and the hold has already recorded its maximum of ${refusedPaymentsMax} refused payments. Nothing was decided. Find out where these payments come from before you refund it.`,
+      message: `This payment cannot become an order, and the hold has already recorded its maximum of ${refusedPaymentsMax} such payments. Nothing was decided. Find out where these payments come from before you refund it.`,
     },
     "hold-unloaded": {
       status: 503,
@@ -65,5 +65,12 @@ export const api = featureApi({
     "hold-retaken": { hold: holdReply },
     "refund-due": { hold: holdReply, cause: refundCauseField },
     "payment-refused": { hold: holdReply, cause: refundCauseField, reference: paymentReferenceField },
+    "payment-doubted": {
+      hold: holdReply,
+      reference: describe(
+        "In a `payment-doubted` change: a reference that was answered with `payment-in-doubt`. It may be a second payment for the hold's order, so let a person check it. It is empty if the customer was erased.",
+        string,
+      ),
+    },
   },
 });

@@ -6,7 +6,7 @@
 import { paymentDigest, paymentRefusalCause } from "../../../features/holds/payment-outcomes.ts";
 import type { Settlement } from "../../../features/holds/payments.ts";
 import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
-import { position } from "../../../lib/units.ts";
+import { type OrderNumber, position } from "../../../lib/units.ts";
 import { isErased, wasCorrectedTo } from "../../../market/money/order-payment.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
@@ -17,7 +17,8 @@ import {
   runRequestStep,
 } from "../../http/request/http-context.ts";
 import { problem } from "../../http/request/problem.ts";
-import { type AnyCall, submit } from "../../http/route.ts";
+import { type AnyCall, type NewCommand, submit } from "../../http/route.ts";
+import type { AnswerOptions } from "../../http/writes/submit-change.ts";
 import { findHoldInJournal } from "./recorded-hold.ts";
 
 const holdLookupTimedOut = problem(
@@ -52,6 +53,24 @@ function orderForPayment(
   return { ...state, events };
 }
 
+/**
+ * The rules record a payment in doubt only after they have seen the hold's order. Loading that order would slow every
+ * checkout, so a command names it only once the rules have answered with a doubt.
+ */
+export function submitConfirmation(
+  call: AnyCall,
+  command: Extract<NewCommand, { readonly kind: "confirm-hold" | "settle-hold" }>,
+  options?: AnswerOptions,
+): void {
+  submit(call, command, {
+    ...options,
+    followUp: ({ reason, facts }) =>
+      reason === "payment-in-doubt" && command.order === undefined
+        ? () => submit(call, { ...command, order: facts?.order as OrderNumber }, options)
+        : undefined,
+  });
+}
+
 export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" | "recorded">): void {
   const { context, http } = call;
   const { replicas } = context;
@@ -59,7 +78,7 @@ export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" |
   const askedMs = context.now();
   const send = (searched: number, recorded: number, hold: HoldRow | undefined): void =>
     runRequestStep(http, () =>
-      submit(
+      submitConfirmation(
         call,
         {
           kind: "settle-hold",

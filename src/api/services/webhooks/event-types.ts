@@ -16,6 +16,7 @@ const subjects: Readonly<
   "hold-retaken": "hold",
   "refund-due": "hold",
   "payment-refused": "hold",
+  "payment-doubted": "hold",
   "order-placed": "order",
   "order-cancelled": "order",
   "order-fulfilled": "order",
