@@ -154,10 +154,17 @@ export const orderCases: Cases = {
     () => ({ paidElsewhere: false }),
   ),
   "field-required on exchange": async (a) => {
-    const adjustments = [{ kind: "tax", amountMinor: 19 }];
-    a.parameter = (await a.ok("POST /orders", { name: a.bought, quantity: 1, adjustments })).number;
-    await a.refused(/as "adjustments", or \[\]/);
-    await a.retry({ adjustments: [] });
+    const { body } = a;
+    for (const adjustment of [
+      { kind: "tax", amountMinor: 19 },
+      { kind: "discount", amountMinor: -1 },
+    ]) {
+      const order = { name: a.bought, quantity: 1, adjustments: [adjustment] };
+      [a.parameter, a.body] = [(await a.ok("POST /orders", order)).number, body];
+      a.key += "-next";
+      await a.refused(/as "adjustments", or \[\]/);
+      await a.retry({ adjustments: [] });
+    }
   },
   "field-required on return": async (a) => {
     await a.ok(`PATCH /stocks/${a.bought}`, { location: "north", delta: 1 });

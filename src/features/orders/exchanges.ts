@@ -14,11 +14,12 @@ import { defaultLocation } from "../../market/items/item-stock.ts";
 import { taxesOf } from "../../market/money/allocation/payment-parts.ts";
 import { grandTotal } from "../../market/money/order-amounts.ts";
 import { currentReference, isErased } from "../../market/money/order-payment.ts";
+import type { Market } from "../../market/state/market.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { type OneOf, refusal } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { moveLineAndAddVolume } from "../../market/stock/ledger.ts";
-import { minRulesForAdjustments } from "../../market/tables/order-details.ts";
+import { type Adjustment, minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { linePartsOf, type OrderLine } from "../../market/tables/order-line.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
@@ -36,6 +37,7 @@ import {
   estimateAllocationWork,
   linesBody,
   orderBody,
+  orderRules,
   paymentFlags,
 } from "./order-request.ts";
 import {
@@ -130,13 +132,26 @@ function inheritedReferenceAndMetadata(state: OrderState, request: ExchangeReque
   return { ...(reference !== undefined && { reference }), ...(metadata && { metadata }) };
 }
 
+/**
+ * The credit gives back the old order's tax, and lacks the returned units' discount. Only the shop knows whether either
+ * applies to the new goods.
+ */
+function needsAdjustments(market: Market, { order }: OrderState, { returned }: ExchangeRequest): boolean {
+  if (taxesOf(order).length > 0) return true;
+  const lowersCredit = ({ kind, amountMinor, of, line }: Adjustment): boolean =>
+    kind === "discount" &&
+    amountMinor < 0 &&
+    of === undefined &&
+    (line === undefined || returned.lines.some((each) => each.line === line));
+  return orderRules.of(market).asksForDiscounts && order.details?.adjustments?.some(lowersCredit) === true;
+}
+
 function decideExchange(transaction: Transaction, request: ExchangeRequest & OfferedUnits) {
   const { market } = transaction;
   const plan = planExchange(transaction, request);
   if ("reason" in plan) return plan;
   const { state, customer, returned, restocked, refundMinor: creditMinor } = plan;
-  // The credit gives back the old order's tax. Only the shop knows whether the new goods have one.
-  if (request.adjustmentsOmitted && taxesOf(state.order).length > 0)
+  if (request.adjustmentsOmitted && needsAdjustments(market, state, request))
     return { reason: "field-required", field: "adjustments" } as const;
   const isKept = customer === undefined || isSameCustomer(state.order.customer, customer);
   const purchase = {

@@ -23,6 +23,7 @@ import {
   batchKeysSince,
   connectorsSince,
   integritySince,
+  recordedFactsSince,
   safeDefaultsSince,
 } from "../../market/versions.ts";
 import { admission } from "./admission.ts";
@@ -145,6 +146,8 @@ export const orderRules = defineRuleSet(
     requiresRefundWay: false,
     /** Whether a return must name its location if its units may have left several. If not, the last parcel's is taken. */
     requiresReturnLocation: false,
+    /** Whether an exchange of discounted units must have adjustments. If not, the new goods get no discount. */
+    asksForDiscounts: false,
   },
   {
     [batchKeysSince]: { cancellationMayExceedMaximum: true, ordersUseCanonicalNames: true },
@@ -153,6 +156,7 @@ export const orderRules = defineRuleSet(
     [allocationsSince]: { storesAllocations: true },
     [connectorsSince]: { skipsRedundantPatches: true, storesSkus: true },
     [safeDefaultsSince]: { spreadsIncludedTax: true, requiresRefundWay: true, requiresReturnLocation: true },
+    [recordedFactsSince]: { asksForDiscounts: true },
   },
 );
 

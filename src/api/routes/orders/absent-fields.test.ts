@@ -4,6 +4,7 @@ import { test } from "node:test";
 import * as fc from "fast-check";
 import { idempotencyKeyId } from "../../../app/fixture.test-support.ts";
 import { encodeCommand } from "../../../app/schema.ts";
+import { byDepth } from "../../../lib/depth.test-support.ts";
 import { orderNumber, position } from "../../../lib/units.ts";
 import { shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
 
@@ -117,6 +118,55 @@ test("the exchange of a taxed order needs adjustments, which may be empty", asyn
     await ok(`POST /orders/${untaxed.number}/exchange`, exchange);
   }
   assert.deepEqual(await quantities("Mug"), [7]);
+});
+
+test("the exchange of a discounted shirt for another size needs adjustments, once the rules of 2.0 are left", async (t) => {
+  const { ok, refused, add, upgrade } = await shopFor(t, { rules: 16 });
+  for (const size of ["S", "M"]) await add(size, { priceMinor: 2000, quantity: 9 });
+  const adjustments = [{ kind: "discount", amountMinor: -500 }];
+  for (let i = 0; i < 3; i++) await ok("POST /orders", { name: "S", quantity: 1, adjustments });
+  const swap = { return: [{ line: 0, quantity: 1 }], lines: [{ name: "M", quantity: 1 }] };
+  const difference = async (...call: Parameters<typeof ok>) => (await ok(...call)).exchange.differenceMinor;
+  const [old, key] = [{ "idempotency-key": "old" }, { "idempotency-key": "swap" }];
+  assert.equal(await difference("POST /orders/0/exchange", swap, old), 500);
+  await upgrade();
+  assert.equal(await difference("POST /orders/0/exchange", swap, old), 500);
+  assert.equal((await refused("field-required", "POST /orders/1/exchange", swap, key)).field, "adjustments");
+  assert.equal(await difference("POST /orders/1/exchange", { ...swap, adjustments }, key), 0);
+  assert.equal(await difference("POST /orders/2/exchange", { ...swap, adjustments: [] }), 500);
+});
+
+test("in drawn orders, a swap for the same goods without adjustments is either refused or costs nothing", async (t) => {
+  const { ok, send, add } = await shopFor(t);
+  const names = ["Mug", "Cup", "Pot"];
+  for (const [i, name] of names.entries()) await add(name, { priceMinor: 1000 + 350 * i, quantity: 900 });
+  const amountMinor = fc.constantFrom(0, 90, 150);
+  const line = fc.constantFrom({}, { line: 0 }, { line: 1 }, { line: 2 });
+  const adjustment = fc.oneof(
+    fc
+      .tuple(amountMinor, fc.oneof(line, fc.constant({ of: "shipping" })))
+      .map(([minor, part]) => ({ kind: "discount", amountMinor: 0 - minor, ...part })),
+    amountMinor.map((minor) => ({ kind: "fee", amountMinor: minor })),
+  );
+  const drawn = fc.tuple(fc.array(adjustment, { maxLength: 3 }), fc.subarray([0, 1, 2], { minLength: 1 }));
+  const seen = { refused: 0, free: 0 };
+  for (const [adjustments, swapped] of await fc.sample(drawn, { seed: 145, numRuns: byDepth(40, 150) })) {
+    const { number } = await ok("POST /orders", {
+      lines: names.map((name) => ({ name, quantity: 2 })),
+      adjustments: [{ kind: "shipping", amountMinor: 490 }, ...adjustments],
+    });
+    const request = `POST /orders/${number}/exchange`;
+    const swap = {
+      return: swapped.map((line) => ({ line, quantity: 1 })),
+      lines: swapped.map((line) => ({ name: names[line], quantity: 1 })),
+    };
+    const { data, error } = await send(request, swap);
+    seen[error ? "refused" : "free"]++;
+    if (error) assert.equal(error.field, "adjustments");
+    const { exchange } = data ?? (await ok(request, { ...swap, adjustments: [] }));
+    assert.equal(exchange.differenceMinor !== 0, error !== undefined, JSON.stringify([adjustments, swapped]));
+  }
+  assert.ok(seen.refused > 5 && seen.free > 5, JSON.stringify(seen));
 });
 
 test("a return of units that may have left either of two locations must say where they are", async (t) => {

@@ -165,18 +165,19 @@ describe("exchanges", { concurrency: true }, () => {
     const { ok, refused, buy, shelf, swap } = await startHoodieShop(t, 1);
     const metadata = { address: "1 High St" };
     await buy({ M: 1 }, { metadata, adjustments: [{ kind: "discount", amountMinor: -500 }] });
-    await refused("insufficient-stock", ...swap({ L: 2 }));
-    await refused("insufficient-stock", ...swap({ M: 1 }, { restock: false }));
-    await refused("difference-changed", ...swap({ L: 1 }, { differenceMinor: -1 }));
+    const none = { adjustments: [] };
+    await refused("insufficient-stock", ...swap({ L: 2 }, none));
+    await refused("insufficient-stock", ...swap({ M: 1 }, { ...none, restock: false }));
+    await refused("difference-changed", ...swap({ L: 1 }, { ...none, differenceMinor: -1 }));
     assert.deepEqual(await shelf(), [0, 1, 1]);
-    const order = await ok(...swap({ L: 1 }), idempotencyHeader);
+    const order = await ok(...swap({ L: 1 }, none), idempotencyHeader);
     assert.partialDeepStrictEqual(order, {
       customer: "ann",
       metadata,
       exchange: { of: 0, creditMinor: 2000, differenceMinor: 500 },
     });
     assert.deepEqual(
-      [await ok(...swap({ L: 1 }), idempotencyHeader), await shelf(), await shelf("L")],
+      [await ok(...swap({ L: 1 }, none), idempotencyHeader), await shelf(), await shelf("L")],
       [order, [1, 0, 1], [0, 1, 1]],
     );
     assert.equal((await ok("GET /orders/0")).returns[0].exchangedFor, 1);

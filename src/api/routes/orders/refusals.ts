@@ -88,7 +88,7 @@ export const orderRefusals: Views["refusals"] & Required<Pick<Views["refusals"],
     message: ({ field }) =>
       ({
         adjustments:
-          'The old order has a tax, so say what applies to the new goods. Send their taxes as "adjustments", or [] if they have none.',
+          'The old order has a tax, or the returned units had a discount, so say what applies to the new goods. Send their taxes and discounts as "adjustments", or [] if they have none.',
         paidElsewhere:
           'This refund has a reference, or might replace a reversed refund, so say who pays it. Send "paidElsewhere": false if the payment provider is to pay it, or true if the buyer gets the money in another way.',
         location:

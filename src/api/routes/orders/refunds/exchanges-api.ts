@@ -106,7 +106,7 @@ export const api = featureApi({
   routes: [
     route("POST /orders/:number/exchange", {
       summary:
-        "Return units of an order and place a new order in one step. If either is refused, nothing changes. To give the new order to somebody else, send their name as `customer`. If the old order has a tax, `adjustments` is required, and may be `[]`. The reply is the new order.",
+        "Return units of an order and place a new order in one step. If either is refused, nothing changes. To give the new order to somebody else, send their name as `customer`. If the old order has a tax, or the returned units had a discount, `adjustments` is required, and may be `[]`. The reply is the new order.",
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
       body: annotate(newExchangeSchema, {
