@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { ServiceAddress } from "../../src/lib/net/address.ts";
-import { Listener } from "../../src/lib/net/listener.ts";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import type { ProcessEvent, ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
@@ -20,16 +20,6 @@ interface CourseSystemOptions {
   readonly dialect?: DialectName;
 }
 
-async function freeAddress(name: string, id: number): Promise<ServiceAddress> {
-  const listener = await Listener.open({ host: "127.0.0.1", port: 0 }, () => ({
-    frame: () => undefined,
-    closed: () => undefined,
-  }));
-  const { port } = listener;
-  await listener.close();
-  return { name, id, host: "127.0.0.1", port };
-}
-
 export class CourseSystem {
   readonly folder: string;
   readonly events: ProcessEvent[] = [];
@@ -37,6 +27,8 @@ export class CourseSystem {
   readonly #market: MarketDefinition;
   readonly #options: CourseSystemOptions;
   readonly #runningProcesses = new Map<string, RunningProcess>();
+  /** Every start so far. If one fails, the others go on, and must be stopped too. */
+  readonly #starts: Promise<unknown>[] = [];
 
   private constructor(folder: string, market: MarketDefinition, options: CourseSystemOptions) {
     this.#market = market;
@@ -53,8 +45,14 @@ export class CourseSystem {
     const system = new CourseSystem(folder, market, options);
     const names = ["order-1", "order-2", options.protocol === "pygmy" ? "catalog-2" : "order-3"];
     for (const name of ["catalog-1", ...names, "frontend-1"])
-      system.#addresses.set(name, await freeAddress(name, Number(name.at(-1))));
+      system.#addresses.set(name, {
+        name,
+        id: Number(name.at(-1)),
+        host: "127.0.0.1",
+        port: await choosePort(),
+      });
     t.after(async () => {
+      await Promise.allSettled(system.#starts);
       await Promise.all([...system.#runningProcesses.keys()].map((name) => system.stop(name)));
       await rm(folder, { recursive: true, force: true });
     });
@@ -95,7 +93,9 @@ export class CourseSystem {
             { ...config, role: "frontend", listen, cache: 1, ...(dialect && { dialect }) },
             this.#host,
           );
-    this.#runningProcesses.set(name, await running);
+    const started = running.then((process) => this.#runningProcesses.set(name, process));
+    this.#starts.push(started);
+    await started;
   }
 
   async stop(name: string): Promise<void> {

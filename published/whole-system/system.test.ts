@@ -5,9 +5,12 @@
 
 import assert from "node:assert/strict";
 import { appendFile, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { probePortError } from "../../src/lib/net/port-blocks.ts";
+import { closeServer, listen } from "../../src/lib/net/server-socket.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import { dialectNames } from "../../src/protocol/dialects.ts";
 import { CourseSystem } from "./system.test-support.ts";
@@ -153,6 +156,20 @@ for (const protocol of dialectNames) {
     assert.ok(!(await readdir(join(system.folder, "order-1"))).includes("orders.log"));
   });
 }
+
+test("a system whose start fails on a taken port leaves no other port open", async (t) => {
+  const ports: number[] = [];
+  await t.test("start", async (inner) => {
+    const system = await CourseSystem.start(inner, market);
+    ports.push(...system.names.map((name) => system.address(name).port));
+    for (const name of system.names) await system.stop(name);
+    const squatter = createServer((socket) => socket.destroy());
+    await listen(squatter, system.address("order-1"));
+    const starts = system.names.filter((name) => name !== "frontend-1").map((name) => system.start(name));
+    await assert.rejects(Promise.all(starts), /EADDRINUSE/).finally(() => closeServer(squatter));
+  });
+  for (const port of ports) assert.equal(await probePortError("127.0.0.1", port), undefined);
+});
 
 test("a front-end lists its routes, and advises no dialect that it already serves", async (t) => {
   const system = await CourseSystem.start(t, market, { dialect: "asterix" });

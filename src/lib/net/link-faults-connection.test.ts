@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
+import { choosePort } from "./choose-port.test-support.ts";
 import { Connection } from "./connection.ts";
 import { type DialedAddress, Dialer } from "./dialer.ts";
 import { preEncodedFrame } from "./frame.ts";
@@ -221,21 +222,13 @@ function startRecordingDialer(t: TestContext, address: DialedAddress) {
   return { seen, connected: connected.promise, refused: refused.promise };
 }
 
-/** Returns a port on which nothing listens. */
-async function unusedPort(): Promise<number> {
-  const empty = await Listener.open({ host: "127.0.0.1", port: 0 }, () => assert.fail("nobody dials"));
-  const { port } = empty;
-  await empty.close();
-  return port;
-}
-
 for (const [what, cut] of [
   ["to the peer", aToB],
   ["from the peer", bToA],
 ] as const) {
   test(`a connection attempt hangs while the link ${what} is cut, and completes after it is healed`, async (t) => {
     const { port } = await startTestServer(t);
-    const emptyPort = await unusedPort();
+    const emptyPort = await choosePort();
     const address = { host: "127.0.0.1", port };
     injectLinkRules(t, { cuts: [cut] });
     const there = startRecordingDialer(t, { ...address, name: "b" });
@@ -252,7 +245,7 @@ for (const [what, cut] of [
 }
 
 test("connecting to a closed port over a simulated broken link gives no error until the link is repaired", async (t) => {
-  const address = { host: "127.0.0.1", port: await unusedPort() };
+  const address = { host: "127.0.0.1", port: await choosePort() };
   const behind = startRecordingDialer(t, { ...address, name: "b" });
   injectLinkRules(t, { cuts: [aToB, bToA] });
   // Wait until two later connection attempts have been refused. By then the operating system has certainly also refused

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { OperatingFailure } from "../../lib/failure.ts";
+import { choosePort } from "../../lib/net/choose-port.test-support.ts";
 import { Listener } from "../../lib/net/listener.ts";
 import { logIndex } from "../../lib/units.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
@@ -126,9 +127,7 @@ test("an aborted state copy rejects with the abort reason, and the next copy res
 });
 
 test("a state copy can be aborted while it keeps retrying an unreachable replica", async () => {
-  const listener = await Listener.open({ host: "127.0.0.1", port: 0 }, () => ({ frame() {}, closed() {} }));
-  const { port } = listener;
-  await listener.close();
+  const port = await choosePort();
   const abort = new AbortController();
   const gone = { address: { id: 2, name: "order-2", host: "127.0.0.1", port }, close: async () => {} };
   const copying = copyState(copyOptions(openMemoryStore(), [gone], { signal: abort.signal }));
