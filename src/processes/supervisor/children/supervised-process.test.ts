@@ -190,6 +190,27 @@ test("each pause and each resumption is recorded once, whoever has sent the sign
   }
 });
 
+test("a process that runs again is not shown as paused while its SIGCHLD is on the way", {
+  skip: skipWithoutProc,
+}, async (t) => {
+  const kinds: string[] = [];
+  const { process: supervised, ready } = startSupervisedProcess(t, childScript, (kind) => kinds.push(kind));
+  await ready();
+  const pid = present(supervised.pid, "its id");
+  kinds.length = 0;
+  supervised.pause();
+  while (!isStoppedBySignal(pid)) await sleep(1);
+  supervised.recordOutsideSignal();
+  process.kill(pid, "SIGCONT");
+  assert.equal(supervised.life, "ready");
+  assert.ok(supervised.pause());
+  assert.deepEqual(
+    [kinds, supervised.life],
+    [["process-paused", "process-resumed", "process-paused"], "paused"],
+  );
+  assert.ok(supervised.resume());
+});
+
 test("the supervisor ignores messages of an unknown kind from a newer child process", async (t) => {
   const later = `process.send({ kind: "of a later version" });${childScript}`;
   const { process: supervised, ready } = startSupervisedProcess(t, later);

@@ -176,7 +176,10 @@ export class SupervisedProcess {
    */
   get life(): LifecycleState {
     const { state } = this.#lifecycle;
-    return state === "ready" && this.pid !== undefined && isStoppedBySignal(this.pid) ? "paused" : state;
+    if (state !== "ready" && state !== "paused") return state;
+    if (this.pid !== undefined && isStoppedBySignal(this.pid)) return "paused";
+    // The SIGCHLD for a SIGCONT comes only once the child is scheduled again.
+    return this.#wasStopped ? "ready" : state;
   }
 
   get pid(): number | undefined {
@@ -355,10 +358,11 @@ export class SupervisedProcess {
   }
 
   pause(): boolean {
+    this.recordOutsideSignal();
     if (this.#lifecycle.state !== "ready") return false;
     this.#child?.kill("SIGSTOP");
     this.#setState("paused");
-    this.emit({ kind: "process-paused" });
+    if (!this.#wasStopped) this.emit({ kind: "process-paused" });
     return true;
   }
 
