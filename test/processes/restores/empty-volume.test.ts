@@ -20,6 +20,7 @@ import { decideStart } from "../../../src/recovery/entrances/decide-start.ts";
 import { EtcdCluster, hasEtcd } from "../../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { compareWhileRunning } from "../../../src/storage/archive/comparison/record-findings.ts";
 import { openArchive } from "../../../src/storage/archive/objects/location.ts";
+import { findArchivedMarket } from "../../../src/storage/archive/reading/find-market.ts";
 import { acknowledgeWarnings, openArchiveNotes } from "../../../src/storage/archive/shipping/local-notes.ts";
 import { backdateArchive, waitUntilArchiveCaughtUp } from "../archive.test-support.ts";
 import {
@@ -60,7 +61,18 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   await t.test(
     "a market refuses to start with an empty data directory once its archive contains an open hold",
     async () => {
+      // The log follows a full copy within a second. Until then, the entries between them may be anybody's changes.
+      await eventually("the log to reach the full copy", async () => {
+        const { copies, segments } = (await findArchivedMarket(join(archive, id))).inventory;
+        return copies.every(({ index }) => segments.some(({ last }) => last >= index));
+      });
       await runStartGuard(emptyStart());
+      const withoutLog = copyOfArchive();
+      rmSync(join(withoutLog, id, "log"), { recursive: true });
+      await assert.rejects(
+        runStartGuard(emptyStart(withoutLog)),
+        /0 orders until.*No new market was created/s,
+      );
       dataOf(await call(`${market.url}/holds`, { body: { name: "FishCo", quantity: 1 } }));
       await waitUntilArchiveCaughtUp(market);
       await assert.rejects(runStartGuard(emptyStart()), /0 orders and open holds/);
