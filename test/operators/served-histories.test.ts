@@ -405,7 +405,7 @@ longTest(
       assert.equal(accessSettingsOf(state.market).unitsPerBuyer, 5),
     );
     assert.deepEqual(droppedSeats(market.path), ["seat 52"]);
-    assert.match(said, /1 × forget-customer/);
+    assert.match(said, /\b1 erasure/);
     assert.doesNotMatch(said, /neither restored nor listed|Erase those|may have their numbers/);
   },
 );

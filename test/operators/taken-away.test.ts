@@ -12,6 +12,8 @@ import type { Command } from "../../src/app/schema.ts";
 import { webhooksTable } from "../../src/features/webhooks/tables.ts";
 import { present } from "../../src/lib/assert.ts";
 import type { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
+import { byDepth } from "../../src/lib/depth.test-support.ts";
+import { integerBetween, pick, seededRandom } from "../../src/lib/random.ts";
 import { orderNumber } from "../../src/lib/units.ts";
 import { rowsOf } from "../../src/market/state/market.ts";
 import { readMarketOrigin } from "../../src/processes/inspection/market-origin.ts";
@@ -113,9 +115,9 @@ function setUp() {
   const world = resetWorld();
   const market = present(world.directories[0], "the market");
   const newDirectory = (): string => world.addEmptyDirectory().path;
-  const restore = async (...undo: string[]) => {
+  const restoreFrom = async (backup: string, ...undo: string[]) => {
     const data = newDirectory();
-    const output = await runFileRestore(file, data, archive, ...undo);
+    const output = await runFileRestore(backup, data, archive, ...undo);
     assert.equal(await findStartupRefusal(data, archive), undefined, output);
     return { data, output, state: await inspect(data) };
   };
@@ -129,7 +131,8 @@ function setUp() {
     market: market.path,
     copy: () => world.copy(market).path,
     newDirectory,
-    restore,
+    restore: (...undo: string[]) => restoreFrom(file, ...undo),
+    restoreFrom,
     restoreAlone,
   };
 }
@@ -274,6 +277,42 @@ test("a dropped order's write-off stays, a corrected typo writes nothing off, an
   assert.equal((await inspect(market)).quantity, 8);
   assert.equal((await restore()).state.quantity, 8);
   assert.equal((await restore("write-offs")).state.quantity, 9);
+});
+
+test("a restore repeats the net loss of drawn edits and transfers at two locations, and a second one no more", async () => {
+  const random = seededRandom(144);
+  const transfer = (from: string, to: string, quantity: number): Command =>
+    request("transfer", { from, to, lines: [{ item: seat.item, quantity }] });
+  for (let round = 0; round < byDepth(3, 6, 60); round++) {
+    const { market, restoreFrom } = setUp();
+    await serve(
+      market,
+      request("add-location", { name: "north", sells: true }),
+      transfer("default", "north", 4),
+    );
+    const backup = join(root, "two-locations");
+    rmSync(backup, { force: true });
+    await writeBackup(market, backup);
+    // After the backup, one more seat moves north. The market takes at most 10 units of a seat.
+    const shelves = { default: 4, north: 5 };
+    const edits = Array.from({ length: round === 0 ? 3 : 6 }, (_, i) => {
+      const location = round === 0 ? "north" : pick(random, ["default", "north"] as const);
+      const room = 10 - shelves.default - shelves.north;
+      const delta =
+        round === 0 ? present([-5, 5, -3][i], "a step") : integerBetween(random, -shelves[location], room);
+      shelves[location] += delta;
+      return { item: seat.item, location, delta };
+    }).filter(({ delta }) => delta !== 0);
+    await serve(market, transfer("default", "north", 1), ...edits.map((edit) => request("edit-item", edit)));
+    assert.equal((await inspect(market)).quantity, shelves.default + shelves.north);
+    const lost = Math.max(0, 4 - shelves.default) + Math.max(0, 5 - shelves.north);
+    const first = await restoreFrom(backup);
+    assert.equal(first.state.quantity, 9 - lost, JSON.stringify(edits));
+    assert.equal(first.output.includes(`later: ${lost} of "seat 0".`), lost > 0, first.output);
+    if (round === 0) assert.match(first.output, /^to count {4}"seat 0"\./m);
+    await serve(first.data);
+    assert.equal((await restoreFrom(backup)).state.quantity, 9 - lost, JSON.stringify(edits));
+  }
 });
 
 test("a file is restored with its archive's log if no full copy is usable, and with the feed if the log is pruned", async () => {

@@ -14,7 +14,7 @@ import { findHistoriesIn, type NamedHistory } from "../../storage/archive/readin
 import { readAcceptedLosses } from "../../storage/archive/shipping/accepted.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import { refuseUnreadable } from "../report/restore-problems.ts";
-import { withoutArchiveWarning } from "../report/restore-text.ts";
+import { restoreAgainAdvice, withoutArchiveWarning } from "../report/restore-text.ts";
 import type { RestoreOutput } from "../sources/restore-progress.ts";
 import type { ArchiveRestore } from "../survey/survey-restore.ts";
 
@@ -36,7 +36,7 @@ export const mayHaveServed =
 export async function findLaterHistories(
   archive: string,
   { file, origin }: { readonly file: FullCopy; readonly origin: MarketOrigin },
-  undo: ReadonlySet<string>,
+  { undo, directory }: { readonly undo: ReadonlySet<string>; readonly directory: string },
   { say, progress }: RestoreOutput,
 ): Promise<LaterHistories> {
   const { accepted, related, forked } = await searchArchive(archive, origin, undo);
@@ -59,7 +59,7 @@ export async function findLaterHistories(
     .map(({ id, inventory }) => [id, lastArchivedIndex(inventory)]);
   if (served)
     say(
-      `The backup is compared with ${served.location}, which served customers last. To lose none of its changes, restore that folder instead. If it was a test copy, restore again with --undo ${served.id}.`,
+      `The backup is compared with ${served.location}, which served customers last. To lose none of its changes, restore that folder instead. If it was a test copy, ${restoreAgainAdvice(directory, served.id)}.`,
     );
   return {
     served: served && {

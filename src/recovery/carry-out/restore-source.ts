@@ -35,12 +35,13 @@ import type { FilledStoreState } from "../../storage/backup/restored-replicas.ts
 import { restoredAtMs } from "../../storage/backup/restored-state.ts";
 import type { Store } from "../../storage/store/port.ts";
 import { parseUndoFlag } from "../carry-over/undo-flag.ts";
+import { writeOffsGroup } from "../plan/queries.ts";
 import { planRestore } from "../plan/restore-plan.ts";
 import type { RestoreWarning } from "../plan/restore-warning.ts";
 import { reportCarriedOver } from "../report/carry-over-report.ts";
 import { DroppedHistoryWriter } from "../report/dropped-files.ts";
 import { describeWarning, refuseUnreadable } from "../report/restore-problems.ts";
-import { describePlan, describeState, keptCommandsLine } from "../report/restore-text.ts";
+import { describePlan, describeState, keptCommandsLine, restoreAgainAdvice } from "../report/restore-text.ts";
 import { isArchiveLocation, openBackupFile } from "../sources/backup-file.ts";
 import { findArchiveDamage } from "../sources/check-archive.ts";
 import { notesLocationOf, openFirstOrderNotes } from "../sources/first-order-notes.ts";
@@ -136,7 +137,7 @@ async function fillAndReport(restore: ArchiveRestore & { readonly directory: str
   const dropped = new DroppedHistoryWriter(restore.directory, restore.copy.backup.state.definition);
   const { plan, outcome, ...filled } = await fillFromArchive({ ...restore, dropped }, store);
   const carriedText = await reportCarriedOver(restore.directory, plan, outcome);
-  return { filled, plan, report: keptCommandsLine(plan, outcome) + dropped.summary + carriedText };
+  return { filled, plan, outcome, report: keptCommandsLine(plan, outcome) + dropped.summary + carriedText };
 }
 
 /** A backup file is restored like an archive that has one full copy and no log. */
@@ -164,8 +165,7 @@ async function openBackupFileSource(
     objects: new DirectoryObjects(path),
     inventory: { copies: [copy], unfinished: [], segments: [] },
   };
-  const search =
-    flags.archive && findLaterHistories(flags.archive, { file: copy, origin }, options.undo, output);
+  const search = flags.archive && findLaterHistories(flags.archive, { file: copy, origin }, options, output);
   const later = search
     ? await search.catch((error: unknown) => file.close().then(() => Promise.reject(error)))
     : {};
@@ -177,8 +177,12 @@ async function openBackupFileSource(
     check: () => Promise.resolve(),
     async fill(store) {
       const restore = { ...options, ...later, archive, source: origin, copy: { copy, backup } };
-      const { filled, report } = await fillAndReport(restore, store);
+      const { filled, outcome, report } = await fillAndReport(restore, store);
       if (report !== "") print(report);
+      if (outcome.writtenOff.repeatedUnits.size > 0)
+        print(
+          `To keep the units that were removed later, ${restoreAgainAdvice(options.directory, writeOffsGroup)}.\n`,
+        );
       return filled;
     },
     close: () => file.close(),

@@ -96,7 +96,7 @@ test("a point-in-time restore never reuses the number of an order that it drops,
     "item-added",
   ]);
   assert.deepEqual(kindsInJsonLines(restored.readRestoredFile("dropped-commands.jsonl")), ["add-webhook"]);
-  assert.match(restored.restoreOutput, /1 × hold-made.*dropped-changes.jsonl/);
+  assert.match(restored.restoreOutput, /hold made: 1.*dropped-changes.jsonl/);
   assert.deepEqual((await restored.state.store.digest()).problems, []);
 });
 

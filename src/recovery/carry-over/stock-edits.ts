@@ -1,7 +1,7 @@
 /** Finds the units that a given-up history has put on sale or taken off sale after the fork, other than by selling them. */
 import { type JournalChange, schema } from "../../app/schema.ts";
 import { positionBeforeRestore } from "../../market/changes/actor.ts";
-import { defaultLocation } from "../../market/items/item-stock.ts";
+import { defaultLocation, type StockMovement } from "../../market/items/item-stock.ts";
 import { isFromRestore } from "../../storage/archive/reading/irreversible.ts";
 import { readChangesAfter } from "../../storage/archive/reading/newest-state.ts";
 import type { StockEdit } from "../plan/later-history.ts";
@@ -13,6 +13,14 @@ const editKinds: readonly JournalChange["kind"][] = [
   "units-transferred",
   "units-written-off",
 ];
+
+/** A transfer between two locations that sell is neither a loss nor a delivery. */
+function editedUnits(change: JournalChange): readonly StockMovement[] {
+  if (!editKinds.includes(change.kind)) return [];
+  const movements = schema.movements(change).filter(({ quantity }) => quantity !== 0);
+  const total = movements.reduce((sum, { quantity }) => sum + quantity, 0);
+  return change.kind === "units-transferred" && total === 0 ? [] : movements;
+}
 
 export async function findStockEdits({
   atRestorePoint,
@@ -28,14 +36,9 @@ export async function findStockEdits({
     // A kept order's cancellation is repeated together with its write-off.
     const cancelled = row.changes.find((change) => change.kind === "order-cancelled");
     if (cancelled && (await orderSurvivesRestore(atRestorePoint, cancelled))) continue;
-    const movements = row.changes.filter(({ kind }) => editKinds.includes(kind)).flatMap(schema.movements);
-    for (const [id, moved] of Map.groupBy(movements, (each) => each.id)) {
-      const units = moved.reduce((sum, { quantity }) => sum + quantity, 0);
-      const locations = moved.flatMap(({ quantity, location = defaultLocation }) =>
-        quantity < 0 ? location : [],
-      );
-      if (units !== 0 && !laterItems.has(id)) edits.push({ origin: originOf(row), id, units, locations });
-    }
+    const movements = row.changes.flatMap(editedUnits).filter(({ id }) => !laterItems.has(id));
+    for (const { id, quantity: units, location = defaultLocation } of movements)
+      edits.push({ origin: originOf(row), id, units, location });
   }
   return edits;
 }

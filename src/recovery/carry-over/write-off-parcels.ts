@@ -35,9 +35,12 @@ import { findUnrecordedParcel } from "./dropped-parcels.ts";
 import { applyRestoreCommand, applyRestoreCommands } from "./restore-commands.ts";
 
 export interface WriteOffResult {
-  /** The units of parcels, and those of the given-up history's own write-offs. */
+  /** The units of parcels. */
   readonly units: number;
-  readonly repeatedUnits: number;
+  /** The units of the given-up history's own write-offs, by the item's name. */
+  readonly repeatedUnits: ReadonlyMap<string, number>;
+  /** The names of the plan's `nettedItems`. */
+  readonly nettedItems: readonly string[];
   readonly endedHolds: number;
   /** The parcels that the operator must check, because steps 1 and 2 did not yield all their units. */
   readonly uncarried: readonly UncarriedChange[];
@@ -74,8 +77,10 @@ export async function writeOffParcels(
     const unrecorded = outcome === "conflict" && (await findUnrecordedParcel(restored, laterChange));
     if (unrecorded) parcels.push(unrecorded);
   }
+  const nameOf = (id: ItemId): string => itemWithId(market, id).name;
+  const nettedItems = carried.nettedItems.map(nameOf);
   if (parcels.length + carried.writeOffs.length === 0)
-    return { units: 0, repeatedUnits: 0, endedHolds: 0, uncarried: [] };
+    return { units: 0, repeatedUnits: new Map(), nettedItems, endedHolds: 0, uncarried: [] };
   await applyRestoreCommands(restored, endExpiredHolds(market));
   // This map is live: it shrinks as holds end.
   const active = activeHolds(market);
@@ -86,9 +91,9 @@ export async function writeOffParcels(
     const by = { note: `Shipped with order ${parcel.order} before a restore` };
     return parcel.parts.map((part) => ({ ...part, parcel, by, remaining: part.quantity }));
   });
-  const repeated = carried.writeOffs.map(({ id, units, locations, origin }): PendingWriteOff => {
+  const repeated = carried.writeOffs.map(({ id, units, location, origin }): PendingWriteOff => {
     const by = { note: "Removed before a restore", carriedFrom: origin };
-    return { id, locations, by, quantity: -units, remaining: -units };
+    return { id, locations: [location], by, quantity: -units, remaining: -units };
   });
   const writeOffs: readonly PendingWriteOff[] = [...ofParcels, ...repeated];
 
@@ -117,9 +122,12 @@ export async function writeOffParcels(
   }
   const count = (all: readonly PendingWriteOff[]): number =>
     all.reduce((sum, { quantity, remaining }) => sum + quantity - remaining, 0);
+  const taken = repeated.filter(({ quantity, remaining }) => remaining < quantity);
+  const takenByName = Map.groupBy(taken, ({ id }) => nameOf(id));
   return {
     units: count(ofParcels),
-    repeatedUnits: count(repeated),
+    repeatedUnits: new Map(Array.from(takenByName, ([name, ofItem]) => [name, count(ofItem)])),
+    nettedItems,
     endedHolds: holdsBefore - active.size,
     uncarried,
   };

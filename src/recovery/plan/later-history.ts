@@ -89,12 +89,12 @@ export interface ShippedUnits {
   readonly locations: readonly string[];
 }
 
-/** Units of an item that were put on sale, or taken off sale at `locations` if `units` is negative. */
+/** Units of an item that were put on sale at a location, or taken off sale there if `units` is negative. */
 export interface StockEdit {
   readonly origin: Position;
   readonly id: ItemId;
   readonly units: number;
-  readonly locations: readonly string[];
+  readonly location: string;
 }
 
 export interface DroppedParcel extends ShippedOrder {

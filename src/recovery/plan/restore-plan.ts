@@ -15,8 +15,9 @@ import {
   rangesContain,
 } from "../../storage/archive/reading/position-ranges.ts";
 import { restoredAtMs } from "../../storage/backup/restored-state.ts";
-import type { DroppedShipping, Erasure, StockEdit } from "./later-history.ts";
+import type { DroppedShipping, Erasure } from "./later-history.ts";
 import { mergeAccessCommands } from "./merge-access.ts";
+import { type NetLosses, planNetLosses } from "./net-losses.ts";
 import { type PlannedChange, planChanges, reviewRelatedMarket } from "./planned-changes.ts";
 import { writeOffsGroup } from "./queries.ts";
 import type { AcceptedLosses, GivenUpHistory, RestoreFacts } from "./restore-facts.ts";
@@ -26,15 +27,14 @@ import { planSkippedNumbers } from "./skipped-numbers.ts";
 export interface RestorePlan extends Pick<RestoreFacts, "source" | "point"> {
   /** Whether an item import must be ended, in case one was unfinished at the restore point. */
   readonly endsImport: boolean;
-  readonly carried: {
+  /** What is repeated. The net losses are those of `servedLast`. */
+  readonly carried: NetLosses & {
     /** Commands that skip used order numbers and item ids, change access, erase customer data, and refuse payments again. */
     readonly commands: GivenUpHistory["commands"];
     /** The erasures of forked histories, whose customers must first be searched for in the restored market. */
     readonly erasures: readonly Erasure[];
     /** The shipments, refunds, returns and cancellations of kept orders. */
     readonly changes: readonly PlannedChange[];
-    /** The units that `servedLast` took off sale, as far as they exceed its dropped deliveries. */
-    readonly writeOffs: readonly StockEdit[];
     /** The ranges of origins that this restore has read, so that no later restore carries their changes over again. */
     readonly ranges: PositionRanges;
   };
@@ -84,7 +84,7 @@ export function planRestore(facts: RestoreFacts): RestorePlan {
       // over.
       erasures: [servedLast, ...servedEarlier].flatMap((history) => history?.erasures ?? []),
       changes: planChanges(changes, undo),
-      writeOffs: undo.has(writeOffsGroup) ? [] : planWriteOffs(stockEdits),
+      ...planNetLosses(undo.has(writeOffsGroup) ? [] : stockEdits),
       ranges: maxPerKey(histories.map(({ ranges }) => ranges)),
     },
     dropped: {
@@ -133,16 +133,6 @@ function pendingChangesFilter({ restorations, point, related, undo }: RestoreFac
       stockEdits: history.stockEdits?.filter(isPending) ?? [],
     };
   };
-}
-
-/** A restore drops deliveries, so a removal first takes back the units that those have added: +100 and -103 leave -3. */
-function planWriteOffs(edits: readonly StockEdit[]): readonly StockEdit[] {
-  const delivered = new Map<number, number>();
-  return edits.flatMap((edit) => {
-    const units = (delivered.get(edit.id) ?? 0) + edit.units;
-    delivered.set(edit.id, Math.max(0, units));
-    return units < 0 ? { ...edit, units } : [];
-  });
 }
 
 /** Keeps the earlier decisions, and gives up the source and `servedLast` to their last archived log indexes (`archivedEnds`). */

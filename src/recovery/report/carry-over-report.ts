@@ -26,6 +26,15 @@ export interface RestoreOutcome extends CarryOverSummary {
 /** Limits the printed orders that only another history has, because a test copy may have very many. The file has all. */
 const printedOrdersMax = 100;
 
+/** An import may have changed very many items. dropped-changes.jsonl has all their changes. */
+const printedItemsMax = 50;
+
+const shortList = (texts: readonly string[]): string =>
+  texts.slice(0, printedItemsMax).join(", ") +
+  (texts.length > printedItemsMax
+    ? ` and ${texts.length - printedItemsMax} more items in dropped-changes.jsonl`
+    : "");
+
 /** The list `uncarried` also has changes that were carried over, but that the operator must review for these reasons. */
 const reasonsToReview: readonly Reason[] = ["written-off-elsewhere", "not-undone", "possible-duplicate"];
 
@@ -101,13 +110,20 @@ export async function reportCarriedOver(
   const carriedLines =
     `carried     later changes of earlier orders (${countsText}). Do not record them again.\n` +
     `            If some of them were mistakes, go back to the same time with \`recover --until\`, and add --undo ${groupToUndo} or --undo ORDER.\n`;
+  const removed = Array.from(
+    writtenOff.repeatedUnits,
+    ([name, units]) => `${units} of ${JSON.stringify(name)}`,
+  );
+  const netted = writtenOff.nettedItems.map((name) => JSON.stringify(name));
   // Each line begins with a label in a column of 12 characters, such as "written off".
   const lines = [
     counts.size > 0 && carriedLines,
     writtenOff.units > 0 &&
       `written off shipped units that no restored order accounts for (${writtenOff.units}). Add them back before you place such an order again.\n`,
-    writtenOff.repeatedUnits > 0 &&
-      `written off units that were removed from the stock later (${writtenOff.repeatedUnits}). If that was the mistake, add them again, or restore with --undo write-offs.\n`,
+    removed.length > 0 &&
+      `written off units that were removed from the stock later: ${shortList(removed)}. If that was the mistake, add them again.\n`,
+    netted.length > 0 &&
+      `to count    ${shortList(netted)}. Later additions were set off against later removals, so count these items instead of entering their deliveries again.\n`,
     writtenOff.endedHolds > 0 &&
       `released    holds whose units were shipped or removed (${writtenOff.endedHolds}). Do not refund a dropped order that was shipped.\n`,
     notCarried.count > 0 &&

@@ -88,7 +88,10 @@ export class DroppedHistoryWriter implements DroppedHistorySink {
   finish(databaseDirectory: string, forkPosition: number): void {
     const shipped = this.#writeAffectedOrders(databaseDirectory, forkPosition);
     const { orders, changedOrders, changes, commands } = this.#files;
-    const kinds = Array.from(this.#changeCountsByKind, ([kind, count]) => `${count} × ${kind}`);
+    const kinds = Array.from(
+      this.#changeCountsByKind,
+      ([kind, count]) => `${kind.replaceAll("-", " ")}: ${count}`,
+    );
     const countOrders = (count: number, age: string) => `${count} ${age} order${count === 1 ? "" : "s"}`;
     const earlierOrders = countOrders(changedOrders.count, "earlier");
     const ifAny = (file: RecordFile, description: string): string =>

@@ -52,7 +52,7 @@ function describeRelatedMarket(market: RelatedMarketWarning): string {
     ? ""
     : " If it served your customers, repeat its erasures, and its changes of keys, access and webhooks.";
   const changes = market.carriesChanges
-    ? ` Its shipments are applied too, and so are its refunds and cancellations of this market's orders. If it was only a trial, restore again with --undo ${id}.`
+    ? ` Its shipments are applied too, and so are its refunds and cancellations of this market's orders. If it was only a trial, restore again with --undo ${id}, into an empty directory.`
     : "";
   return `${location} shares this market's history up to position ${position}. The restored market skips the order numbers and item ids of that market, and keeps its refused payments${damage}. It has ${countWithNoun(market.orders, "later order")}. The orders that only it has are neither restored nor listed.${erasures}${changes}`;
 }

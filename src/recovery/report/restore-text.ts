@@ -3,6 +3,7 @@
 import { accessSettingsIn, apiKeysTable } from "../../features/access/tables.ts";
 import { salesTable } from "../../features/waiting-room/tables.ts";
 import { isoTime } from "../../lib/iso-time.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { position } from "../../lib/units.ts";
 import type { MarketState } from "../../market/state/state.ts";
 import { countOrdersInState } from "../../market/state/state-checks.ts";
@@ -67,13 +68,34 @@ export function describePlan({ source, point }: RestorePlan, state: MarketState)
   return describeState(source, { ...state, counters }, `as of       ${isoTime(point.atMs)}\n`);
 }
 
+/** What each command that a restore repeats is for. `printLosses` explains the skipped order numbers. */
+const repeatedCommandNouns: Readonly<Record<string, readonly [one: string, several: string]>> = {
+  "skip-items": ["range of used item ids", "ranges of used item ids"],
+  "set-access": ["change of access", "changes of access"],
+  "change-key": ["revoked key", "revoked keys"],
+  "remove-webhook": ["removed webhook", "removed webhooks"],
+  "move-webhook": ["webhook's new address", "webhooks' new addresses"],
+  "rotate-webhook": ["retired webhook secret", "retired webhook secrets"],
+  "forget-customer": ["erasure", "erasures"],
+  "keep-refund": ["refused payment", "refused payments"],
+};
+
 /** Counts by kind the commands from after the restore point that the restore has repeated, such as erasures. */
 export function keptCommandsLine({ carried }: RestorePlan, { erasureCommands }: RestoreOutcome): string {
-  // `printLosses` explains the skipped order numbers.
   const commands = [...carried.commands, ...erasureCommands].filter(({ kind }) => kind !== "skip-orders");
-  const byKind = Map.groupBy(commands, ({ kind }) => kind);
-  const counted = Array.from(byKind, ([kind, { length }]) => `${length} × ${kind}`);
+  const byNouns = Map.groupBy(commands, ({ kind }) => repeatedCommandNouns[kind]);
+  const counted = Array.from(
+    byNouns,
+    ([[one, several] = ["other change", "other changes"], { length }]) =>
+      `${length} ${length === 1 ? one : several}`,
+  );
   return counted.length === 0 ? "" : `kept        from later times: ${counted.join(", ")}\n`;
+}
+
+/** How to repeat a finished `restore` with `--undo`. It needs an empty directory, and the old one may be wanted again. */
+export function restoreAgainAdvice(directory: string, undo: string): string {
+  const move = `mv ${quoteForShell(directory)} "$(mktemp -d ${quoteForShell(`${directory}.XXXXXX`)})"`;
+  return `run \`${move}\` before you start the market, and repeat this command with --undo ${undo}`;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Follows "Restore a backup" of docs/operate/backups.md in a shop from `bazaar init`, with and without later orders. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf } from "../../../lab/harness/http.ts";
@@ -38,7 +38,7 @@ for (const hasLaterOrder of [true, false])
     await run(codeBlock("operate/backups", "bazaar backup"));
 
     await run(`bazaar forget-customer ada --force\nbazaar key revoke ${keys[1]?.id}`);
-    await send("/items/Mug", { delta: -3 }, "PATCH");
+    for (const delta of [-10, 10, -3]) await send("/items/Mug", { delta }, "PATCH");
     if (hasLaterOrder) await buy("cleo", "pi_2");
 
     const output = await run(codeBlock("operate/backups#restore-a-backup", "bazaar down"));
@@ -55,9 +55,18 @@ for (const hasLaterOrder of [true, false])
     assert.equal((await send("/items/Mug")).quantity, 15);
     await run("bazaar down");
     if (hasLaterOrder) {
-      const { code, stderr } = await folder.attempt("bazaar up --data old-data --archive archive");
+      const { code, stderr } = await folder.attempt("bazaar up --data old-data.*/data --archive archive");
       assert.equal(code, 2, stderr);
-      assert.match(stderr, /The archive has changes that the market in \S+old-data lacks/);
+      assert.match(stderr, /The archive has changes that the market in \S+old-data\S+ lacks/);
+
+      // The steps work a second time, and so does the advice that they print.
+      const steps = codeBlock("operate/backups#restore-a-backup", "bazaar down").split("\n");
+      const again = await run(steps.slice(1, -1).join("\n"));
+      assert.equal(globSync(join(folder.directory, "old-data.*/data/cluster.json")).length, 2);
+      const [, move, flag] = present(/To keep the units .*`(.+)`.* with (.+)\./.exec(again), again);
+      await run(`${move}\n${steps.at(-2)} ${flag}\nbazaar up`);
+      await resume(keys[0]?.id);
+      assert.equal((await send("/items/Mug")).quantity, 18);
       return;
     }
 
@@ -65,7 +74,7 @@ for (const hasLaterOrder of [true, false])
     for (const flags of ["--data new-data", "--staging --data staging"]) {
       assert.match(
         await run(`bazaar restore monday.bak ${flags}`),
-        /1 × forget-customer.*removed from the stock later \(3\)/s,
+        /\b1 erasure.*removed from the stock later: 3 of "Mug"/s,
       );
     }
     assert.match(await run("bazaar up --data new-data --archive archive"), /ready in/);
