@@ -46,6 +46,19 @@ async function reportOpenMoney(flags: Flags, customer: string | undefined): Prom
   return open;
 }
 
+/** An erasure ends the customer's holds, but not while an upgrade is incomplete. So this asks what became of one. */
+async function describeErasedHold(data: string, id: string): Promise<string> {
+  const { status, order } = await requestJsonAsOperator<{ readonly status: string; readonly order?: number }>(
+    data,
+    { method: "GET", path: `holds/${id}` },
+    "The customer is erased.",
+  );
+  if (order !== undefined) return `The customer's hold ${id} has become order #${order}.`;
+  return status === "active"
+    ? `The customer's hold ${id} can still be paid, which may store an address again. Once its order has shipped, run ${quoteCommand("forget-customer", `--hold ${id}`)}.`
+    : `The customer's hold ${id} has ended. If its payment still arrives, Bazaar makes no order, and says that a refund is due.`;
+}
+
 export async function run(flags: Flags, [customer]: readonly string[]): Promise<ExitCode> {
   const { order, hold, force } = flags;
   if ([customer, order, hold].filter((each) => each !== undefined).length !== 1)
@@ -91,11 +104,8 @@ export async function run(flags: Flags, [customer]: readonly string[]): Promise<
     console.error(
       `These orders of the customer have units that are not yet shipped: #${unshipped.join(", #")}. Their metadata, including any address, is now erased. Unless you have the address elsewhere, cancel each order of which nothing has left. Of the others, return the unshipped units. The balance of each purchase then shows what is to be refunded.`,
     );
-  for (const { id } of active)
-    console.error(
-      `The customer's hold ${id} can still be paid, which may store an address again. Once its order has shipped, run ${quoteCommand("forget-customer", `--hold ${id}`)}.`,
-    );
-  if (orders === 0 && customer !== undefined && !flags.json)
+  for (const { id } of active) console.error(await describeErasedHold(flags.data, id));
+  if (orders + active.length === 0 && customer !== undefined && !flags.json)
     console.error(
       "No order matches this name, so check its spelling. Names are case-sensitive, except for e-mail addresses. Any holds and waiting-list entries under this name were erased. To erase what was stored after an earlier erasure, use --order or --hold.",
     );

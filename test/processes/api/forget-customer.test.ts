@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
-import { call } from "../../../lab/harness/http.ts";
+import { call, dataOf } from "../../../lab/harness/http.ts";
 import { startMarket } from "../market.test-support.ts";
 
 test("an erased customer is gone from every replica, even one that was down during the erasure", async (t) => {
@@ -46,16 +46,23 @@ test("an erased customer is gone from every replica, even one that was down duri
     /#1200: no-payment.*\n.*\n.*#1200\..* return the unshipped units/,
   );
 
-  await call(`${market.url}/holds`, {
-    body: { name: "FishCo", quantity: 1, customer: "di", reference: "basket" },
-  });
-  const [, hold = ""] = /--hold (\w+)/.exec((await market.run("forget-customer", "di")).stderr) ?? [];
-  await call(`${market.url}/holds/${hold}`, {
-    method: "PATCH",
-    body: { metadata: { address: "Elm Street" } },
-  });
-  await call(`${market.url}/holds/${hold}/confirm`, { body: {} });
-  assert.match((await market.run("forget-customer", "--hold", hold)).stdout, /erased from 1 order/);
+  const basket = { name: "FishCo", quantity: 1, reference: "basket", metadata: { address: "Elm Street" } };
+  const hold = async (more: object) =>
+    dataOf(await call(`${market.url}/holds`, { body: { ...basket, ...more } })).id;
+  const pay = (id: unknown) =>
+    call(`${market.url}/holds/${id}/confirm`, {
+      body: { ifExpired: "retake", reference: `pay-${id}`, metadata: basket.metadata },
+    });
+  const ofDi = await hold({ customer: "di" });
+  assert.equal(
+    (await market.run("forget-customer", "di")).stderr,
+    `The customer's hold ${ofDi} has ended. If its payment still arrives, Bazaar makes no order, and says that a refund is due.\n`,
+  );
+  assert.match((await pay(ofDi)).body, /"refund-due".*"customer-erased"/);
+  assert.match((await market.run("forget-customer", "Di")).stderr, /^No order matches this name/);
+  const ofGuest = await hold({});
+  dataOf(await pay(ofGuest));
+  assert.match((await market.run("forget-customer", "--hold", `${ofGuest}`)).stdout, /erased from 1 order/);
   assert.doesNotMatch((await call(`${market.url}/changes?after=1000&limit=1000`)).body, /Elm Street/);
   for (const form of [[], ["--json"]]) {
     const { stdout } = await market.run("log", "show", "order-1", "--limit", "100000", ...form);
