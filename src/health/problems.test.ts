@@ -24,11 +24,11 @@ test("an election is promised only if the market waits for nothing else", () => 
   const first = (others: object, row: object = { state: "follower" }) => {
     const rows = { "order-1": row, "order-2": row, "order-3": row };
     return findProblems(makeClusterStatus(rows, { engine: "etcd", leader: null, ...others })).find(
-      ({ title }) => /^(No replica|Orders wait)/.test(title),
+      ({ title }) => /^(No replica|Orders fail)/.test(title),
     );
   };
   assert.match(first({})?.meaning ?? "", /a second or two/);
-  assert.equal(first({ obstacle: "remove the host a" })?.meaning, "Orders wait: remove the host a");
+  assert.equal(first({ obstacle: "remove the host a" })?.meaning, "Orders fail: remove the host a");
   assert.match(first({ engineProblem: "refused" })?.meaning ?? "", /until etcd or PostgreSQL works/);
   const stateless = { state: "recovering", awaits: "state" };
   assert.equal(first({ obstacle: "the commands" }, stateless)?.remedy?.advice, "the commands");
@@ -85,7 +85,7 @@ test("problems that affect clients are listed first, and self-resolving problems
     { leader: null },
   );
   assert.deepEqual(problemTitles(cluster), [
-    "Orders wait: there is no majority",
+    "Orders fail: there is no majority",
     "order-2 is down",
     "order-1 is starting",
   ]);
@@ -105,7 +105,7 @@ test("with PostgreSQL as the log, losing two of three replicas is not reported a
   ]);
   const all = { ...changes, "order-3": { life: "down" } } as const;
   const [first] = problemTitles(makeClusterStatus(all, { engine: "postgres", leader: null }));
-  assert.equal(first, "Orders wait: no order replica works");
+  assert.equal(first, "Orders fail: no order replica works");
   assert.match(
     problemTitles(makeClusterStatus({}, { engine: "course" })).join(),
     /^This market runs .* unsafe$/,
@@ -189,7 +189,7 @@ test("with an external log and full disks, orders are said to wait only if no le
   const full = { diskFull: true };
   const waits = (others: object, frontend: object = {}): boolean => {
     const rows = { "order-1": full, "order-2": full, "order-3": full, "frontend-1": frontend };
-    return /Orders wait/.test(`${problemTitles(makeClusterStatus(rows, { engine: "etcd", ...others }))}`);
+    return /Orders fail/.test(`${problemTitles(makeClusterStatus(rows, { engine: "etcd", ...others }))}`);
   };
   assert.equal(waits({}), false);
   assert.equal(waits({}, { isLeaderStalled: true }), true);

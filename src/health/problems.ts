@@ -117,12 +117,11 @@ export function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
     return [{ severity: "critical", title, meaning, remedy: { advice } }];
   }
   if (spare < 0 && (!usesEmbeddedLog(cluster) || replicas === 1)) {
-    const outage = cluster.engine === "course" ? "Orders fail" : "Orders wait";
     return [
       {
         severity: "critical",
-        title: `${outage}: no order replica works`,
-        outage,
+        title: "Orders fail: no order replica works",
+        outage: "Orders fail",
         meaning: "Orders continue once one does.",
         remedy,
       },
@@ -132,8 +131,8 @@ export function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
     return [
       {
         severity: "critical",
-        title: "Orders wait: there is no majority",
-        outage: "Orders wait",
+        title: "Orders fail: there is no majority",
+        outage: "Orders fail",
         meaning: `${connected} of ${replicas} order replicas work and reach each other. Orders continue once ${needed} do.${areLogsIntact(cluster) ? " Acknowledged orders are safe." : ""}`,
         remedy,
       },
@@ -144,16 +143,15 @@ export function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
     {
       severity: "critical",
       title: "No replica leads",
-      outage: "Orders wait",
       meaning: missingLeaderText(cluster),
     },
   ];
 }
 
 function missingLeaderText(cluster: ClusterStatus): string {
-  if (externalLogErrors(cluster).length > 0) return "Orders wait until etcd or PostgreSQL works again.";
-  if (cluster.obstacle !== undefined) return `Orders wait: ${cluster.obstacle}`;
-  return "Orders wait while the replicas elect a leader, which normally takes a second or two.";
+  if (externalLogErrors(cluster).length > 0) return "Orders fail until etcd or PostgreSQL works again.";
+  if (cluster.obstacle !== undefined) return `Orders fail: ${cluster.obstacle}`;
+  return "The replicas elect a leader, which normally takes a second or two. If it takes longer, orders get 503.";
 }
 
 /** The console states this in its header, because it is no fault of a system that is run for teaching. */

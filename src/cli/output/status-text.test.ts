@@ -110,7 +110,7 @@ test("`status` lists cut and slowed network links below the process table, and a
   ]);
 });
 
-test("`status` reports a replica's hung disk, and says whether orders wait or the other replicas continue", () => {
+test("`status` reports a replica's hung disk, and says whether orders stop or the other replicas continue", () => {
   const said = statusTextWith(
     processRow("order", 1, { state: "leader", diskHangsMs: 12_900 }),
     processRow("order", 2, { state: "follower", diskHangsMs: 1_000 }),

@@ -101,7 +101,7 @@ function processNotes(row: ProcessRow, cluster: ClusterStatus): readonly string[
     const seconds = Math.floor(diskHangsMs / 1_000);
     const now =
       state === "leader" || cluster.leader === null
-        ? "no other replica can lead, so orders wait"
+        ? "no other replica can lead, so no order is taken"
         : "the other replicas continue without it";
     lines.push(
       `${name}: the disk has completed no write for ${seconds} s; ${now}. Check the disk and its mount\n`,

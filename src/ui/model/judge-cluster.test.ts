@@ -14,8 +14,8 @@ function outage(system: Partial<ObservedCluster>, ...down: readonly string[]): s
 test("Bazaar's outages follow from its rules, but none is predicted for a published system", () => {
   const outages = (...down: string[]): unknown =>
     [{}, { engine: "course", protocol: "flask" } as const].map((system) => outage(system, ...down));
-  assert.deepEqual(outages("order-3"), ["Orders wait", undefined]);
-  assert.deepEqual(outages("order-1", "order-2"), ["Orders wait", undefined]);
+  assert.deepEqual(outages("order-3"), ["No replica leads", undefined]);
+  assert.deepEqual(outages("order-1", "order-2"), ["Orders fail", undefined]);
   assert.deepEqual(outages("catalog-1"), [undefined, undefined]);
   assert.deepEqual(outages("frontend-1"), Array(2).fill("Clients are not served"));
 });

@@ -143,7 +143,7 @@ test("a newcomer looks up, buys, kills the leader and finds the order, by keyboa
     "an order that is tried again after `pause followers` and a reload is placed once",
     async () => {
       await market.ask({ verb: "pause", name: "followers" });
-      await see("Orders wait");
+      await see("Orders fail");
       await page.clock.install();
       await page.goto(address);
       await see("Order #4");
