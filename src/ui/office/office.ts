@@ -187,17 +187,21 @@ export const findRows = <Row>(request: SendRequest, path: string): Promise<reado
   );
 
 /** Requests all `paths` with `findRows`, and merges the results without duplicates. */
+export async function findDistinctRows<Row>(
+  request: SendRequest,
+  paths: readonly string[],
+  keyOf: (row: Row) => number,
+): Promise<readonly Row[]> {
+  const rows = (await Promise.all(paths.map((path) => findRows<Row>(request, path)))).flat();
+  return [...new Map(rows.map((row) => [keyOf(row), row])).values()];
+}
+
 export function useFoundRows<Row>(
   paths: readonly string[],
   keyOf: (row: Row) => number,
-  everyMs?: number,
 ): LoadState<readonly Row[]> {
   const { request } = useOffice();
-  const load = async (): Promise<readonly Row[]> => {
-    const rows = (await Promise.all(paths.map((path) => findRows<Row>(request, path)))).flat();
-    return [...new Map(rows.map((row) => [keyOf(row), row])).values()];
-  };
-  return useReloadedOnChange(paths.join(), load, everyMs);
+  return useReloadedOnChange(paths.join(), () => findDistinctRows(request, paths, keyOf));
 }
 
 export interface PagedRows<Row> {

@@ -10,14 +10,22 @@ import { formatDateTime, toDateTimeInputValue } from "./days.ts";
 import { type FormValues, type Picked, pickedFromForm } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
 import { PickedItems } from "./item-picker.tsx";
-import { type Api, useApiGet, useApiList, useFoundRows, useOffice, withQuery } from "./office.ts";
+import {
+  type Api,
+  findDistinctRows,
+  useApiGet,
+  useApiList,
+  useFoundRows,
+  useOffice,
+  useReloadedOnChange,
+  withQuery,
+} from "./office.ts";
 import {
   Badge,
   DataTable,
   DescriptionList,
   Heading,
   itemLinkWithHiddenBadge,
-  LoadedTable,
   WhenLoaded,
 } from "./pieces.tsx";
 import { SaleWarnings, saleLink } from "./sale-warnings.tsx";
@@ -26,7 +34,7 @@ import { soldFigures } from "./sold-figures.ts";
 type Sale = Api["Sale"];
 type Item = Api["Item"];
 
-const refreshMs = { sale: 1_000, items: 3_000, list: 5_000 } as const;
+const refreshMs = { sale: 1_000, list: 5_000 } as const;
 /** The maximum number of items and products to look up for one sale. Each lookup takes a request. */
 const nameLookupsMax = 20;
 
@@ -35,12 +43,24 @@ interface SaleTarget {
   readonly product?: string | undefined;
 }
 
-function useSaleItems(items: readonly string[], products: readonly string[], everyMs?: number) {
-  const paths = [
+const saleItemPaths = (items: readonly string[], products: readonly string[]): readonly string[] =>
+  [
     ...items.map((name) => `items/${encodeURIComponent(name)}`),
     ...products.map((product) => withQuery("items", { product })),
-  ];
-  return useFoundRows<Item>(paths.slice(0, nameLookupsMax), ({ id }) => id, everyMs);
+  ].slice(0, nameLookupsMax);
+
+const useSaleItems = (items: readonly string[], products: readonly string[]) =>
+  useFoundRows<Item>(saleItemPaths(items, products), ({ id }) => id);
+
+/** Loads a sale together with its items, so that the page does not show their figures from different times. */
+function useSaleWithItems(path: string) {
+  const { request } = useOffice();
+  const load = async (): Promise<Sale & { readonly rows: readonly Item[] }> => {
+    const { data } = await request<Sale>("GET", path);
+    const paths = saleItemPaths(data.items, data.products);
+    return { ...data, rows: await findDistinctRows<Item>(request, paths, ({ id }) => id) };
+  };
+  return useReloadedOnChange(path, load, refreshMs.sale);
 }
 
 /** Returns the sales whose queue the item's buyers must pass: for the item, for its product, or for what it uses. */
@@ -166,15 +186,19 @@ export function NewSaleDialog({ item, product }: SaleTarget): JSX.Element | null
   );
 }
 
-function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.Element {
+function SaleItems({ items, products, rows }: Sale & { readonly rows: readonly Item[] }): JSX.Element {
   const { caller } = useOffice();
-  const loaded = useSaleItems(items, products, refreshMs.items);
   const names = items.length + products.length;
   return (
     <Section title="Its items" aside={names > nameLookupsMax && `the first ${nameLookupsMax} of ${names}`}>
-      <LoadedTable<Item>
+      <p class="muted">
+        These are all units of each item. The queue gets none that are offered to a waiting list, and none of
+        an item that is no longer on sale, or that is hidden while others are not.
+      </p>
+      <DataTable<Item>
         label="Items of the sale"
-        loaded={loaded}
+        rows={rows}
+        keyOf={({ id }) => id}
         empty="It has no items."
         columns={[
           ["Item", itemLinkWithHiddenBadge],
@@ -190,13 +214,13 @@ function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.
 function SalePage({ name }: { readonly name: string }): JSX.Element {
   const { request, edit, may, done } = useOffice();
   const path = `sales/${encodeURIComponent(name)}`;
-  const loaded = useApiGet<Sale>(path, refreshMs.sale);
+  const loaded = useSaleWithItems(path);
   const isRunning = may("stock") && (loaded.data?.status ?? "ended") !== "ended";
   const change = async (action: string): Promise<string> => {
     const { data } = await request<Sale>("POST", `${path}/${action}`, {});
     return `The sale ${name} is ${data.status}.`;
   };
-  const save = (changes: object) => edit(path, present(loaded.data, "the sale"), changes);
+  const save = (changes: object) => edit<Sale>(path, present(loaded.data, "the sale"), changes);
   const reschedule = async (_: FormValues, { opensAt }: FormValues): Promise<string> => {
     // Reject a time in the past: the market would open the sale at once, which cannot be undone.
     if (opensAt && new Date(opensAt).getTime() < Date.now())
@@ -255,8 +279,8 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
                   ["Admitted so far", known(sale.admitted)],
                   ["Buyers", known(sale.buyers)],
                   ["Presale admissions", known(sale.issued)],
-                  ["Units held", known(sale.held)],
-                  ["Units available", known(sale.available)],
+                  ["Held for the queue", known(sale.held)],
+                  ["Available to the queue", known(sale.available)],
                 ]}
               />
               <DescriptionList
@@ -279,7 +303,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
                 ]}
               />
             </div>
-            <SaleItems sale={sale} />
+            <SaleItems {...sale} />
           </>
         )}
       </WhenLoaded>
