@@ -1122,6 +1122,8 @@ export interface components {
             /** @description Selects only the holds that contain the item with this name, alone or in a bundle. */
             readonly name?: string;
             readonly ids?: readonly string[];
+            /** @description The expected `version` of the one hold in `ids`. If it differs, the request is refused. Send it with `restock: false`, so that only the units that you have seen are written off. */
+            readonly version?: number;
             /** @description If false, the units are written off, instead of going back on sale. */
             readonly restock?: boolean;
             /** @description Your reason for the change. The change feed shows this note. */

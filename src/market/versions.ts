@@ -155,6 +155,7 @@ export const safeDefaultsSince = 16;
  * - An erasure ends the customer's holds. A late payment is refunded after an erasure, or after a release and a new price.
  * - A payment in doubt is in the feed. A confirmation without `ifExpired` tells another payment from a repeat.
  * - An exchange of discounted units must have adjustments.
+ * - A release can name the version of its hold.
  * - Two variants of a product cannot get the same options, and a new sale cannot have opened long ago.
  */
 export const recordedFactsSince = 17;

@@ -63,6 +63,7 @@ const releaseManyCommand: fc.Arbitrary<CommandOf<"release-holds">> = fc.record(
     name: fc.constantFrom("Lamp", "Rope"),
     ids: fc.array(holdId, { minLength: 1, maxLength: 3 }),
     writeOff: fc.constant(true as const),
+    version: fc.constantFrom(1, 2),
   },
   { requiredKeys: ["kind", "id"], noNullPrototype: true },
 );

@@ -3,7 +3,7 @@
  * rules.ts decides them.
  */
 
-import { varint } from "../../lib/codec.ts";
+import { optional, varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { orderPlaced } from "../../market/changes/order-changes.ts";
 import { affectsNoItems, command, loadsNothing } from "../../market/core/command.ts";
@@ -193,12 +193,12 @@ const releaseManyCommand = command({
   ...commandDefaults,
   kind: "release-holds",
   code: 54,
-  since: stockSince,
-  body: { ...holdFilter, ...writeOffField(16) },
+  since: ({ version }) => (version === undefined ? stockSince : recordedFactsSince),
+  body: { ...holdFilter, ...writeOffField(16), version: optional(32, varint()) },
   affects: affectsWithdrawnOffers,
   work: workPerTurn,
   replies: [releasedReply],
-  refusals: [unknownItem],
+  refusals: [unknownItem, holdChanged],
   changes: [holdEnded, unitsWrittenOff],
   decide: releaseHolds,
   describe: ({ name, writeOff }) =>

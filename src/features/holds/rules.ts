@@ -29,9 +29,12 @@ import {
   type Confirmation,
   type ConfirmationMismatch,
   checkConfirmation,
+  checkHoldVersion,
+  holdChangedRefusal,
 } from "./confirmation.ts";
 import { namesPayment, paymentDigest, paymentRefusalCause } from "./payment-outcomes.ts";
 import {
+  type holdChanged,
   holdEnded,
   holdExtended,
   type holdLimitRefusals,
@@ -167,19 +170,26 @@ export function releaseHold(
 
 /**
  * Releases the oldest holds that match the filter. It stops after `releasedLinesPerCommand` lines, so that the command
- * does not block the replicas for long.
+ * does not block the replicas for long. With a `version`, it releases nothing if one of them has another.
  */
 export function releaseHolds(
   transaction: Transaction,
-  filter: RecordOf<typeof holdFilter> & ReleaseOptions,
-): Omit<ValueOf<typeof releasedReply>, "position"> | ValueOf<typeof unknownItem> {
+  filter: RecordOf<typeof holdFilter> & ReleaseOptions & { readonly version?: number },
+):
+  | Omit<ValueOf<typeof releasedReply>, "position">
+  | ValueOf<typeof unknownItem>
+  | ValueOf<typeof holdChanged> {
   const { market } = transaction;
   const { name, customer, buyer, ids } = filter;
   const item = name === undefined ? undefined : resolveItem(market, { kind: "name", name });
   if (name !== undefined && item === undefined) return { reason: "item-not-found", item: name };
+  const holds = selectHolds(market, filter);
+  const { version } = filter;
+  const changed =
+    version === undefined ? undefined : holds.find((hold) => checkHoldVersion(hold, { version }));
+  if (changed !== undefined) return holdChangedRefusal(changed);
   if (item !== undefined && (customer ?? buyer ?? ids) === undefined && holdRules.of(market).voidsHolds)
     putRow(transaction, itemReleasesTable, { item: item.id, position: market.position });
-  const holds = selectHolds(market, filter);
   let [released, left] = [0, holdRules.of(market).releasedLinesPerCommand];
   for (const hold of holds) {
     if (left <= 0) break;

@@ -119,6 +119,8 @@ const wordingsByReason: Readonly<
   "difference-changed": "The amounts have changed meanwhile, so nothing was exchanged. Review them again.",
   "purchase-changed":
     "This purchase has had a refund, an exchange, a correction or a payout meanwhile, so this was not saved. Close the dialog, and check its figures.",
+  "hold-changed":
+    "The hold has changed since you opened this dialog. Nothing was saved. Close the dialog to see what it is now.",
   "stock-changed": "The stock has changed since you opened this dialog. Close it, and count again.",
   "insufficient-stock": missingUnitsText,
   "not-on-sale": ({ name, availableFrom, availableUntil }) =>

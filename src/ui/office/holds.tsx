@@ -42,6 +42,8 @@ function holdTotalsByCustomer(holds: readonly Hold[]): readonly CustomerHoldTota
 function ReleaseHoldsDialog(props: {
   readonly label: string;
   readonly title: string;
+  /** The version of the one hold that `title` describes. */
+  readonly version?: number;
   readonly filter:
     | Readonly<{ ids: readonly [string] }>
     | Readonly<Record<"customer" | "name", string | undefined>>;
@@ -57,7 +59,8 @@ function ReleaseHoldsDialog(props: {
   const run = async (values: FormValues): Promise<string> => {
     let all = 0;
     for (let isLast = false; !isLast;) {
-      const body = { ...props.filter, ...noteFromForm(values), ...restockFromForm(values) };
+      const expected = values.writeOff ? { version: props.version } : {};
+      const body = { ...props.filter, ...expected, ...noteFromForm(values), ...restockFromForm(values) };
       const { data } = await request<{ released: number; remaining: number }>("POST", "holds/release", body);
       all += data.released;
       isLast = data.remaining === 0 || data.released === 0;
@@ -161,6 +164,7 @@ export function HoldsScreen(): JSX.Element {
                         label="Release"
                         title={`Release ${orderLinesSummary(hold)}`}
                         filter={{ ids: [hold.id] }}
+                        version={hold.version}
                       />
                     ),
                     "actions",

@@ -1,6 +1,7 @@
 /** Tests in a real browser that the back office loses nothing and overwrites nothing, whatever happens meanwhile. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { eventually } from "../../../lab/harness/wait.ts";
 import { startMarket } from "../../../src/test-market/index.ts";
 import {
   assertAccessible,
@@ -232,6 +233,50 @@ test("the back office loses nothing and overwrites nothing", { skip }, async (t)
     await press("Release");
     await warned(`The buyer has paid meanwhile, so the hold has become order #${number}.`);
   });
+
+  await t.test("a hold that has grown since the dialog opened is not written off", async () => {
+    const { id: item } = await addItem("Jug");
+    const { id } = await api("POST", "holds", { name: "Jug", quantity: 1, customer: "max" });
+    const writeOff = async (): Promise<void> => {
+      await dialog.getByLabel("Write the units off").check();
+      await press("Release");
+    };
+    await open("holds?customer=max", "Release");
+    await api("PATCH", `holds/${id}`, { lines: [{ name: "Jug", quantity: 4 }] });
+    await writeOff();
+    await warned("The hold has changed since you opened this dialog. Nothing was saved.");
+    assert.partialDeepStrictEqual(await api("GET", `items/${item}`), { quantity: 46, held: 4 });
+    await press("Close");
+    await page.getByRole("row", { name: /4 × Jug/ }).waitFor();
+    await click("Release");
+    await writeOff();
+    await told("1 hold released and written off.");
+    assert.partialDeepStrictEqual(await api("GET", `items/${item}`), { quantity: 46, held: 0 });
+  });
+
+  await t.test(
+    "a sale's held units agree with its table, or the page says which units it leaves out",
+    async () => {
+      await Promise.all(["Print", "Proof"].map((name) => addItem(name, { quantity: 5 })));
+      const { id } = await api("POST", "holds", { name: "Print", quantity: 2, customer: "ned" });
+      await api("POST", "sales", { name: "prints", items: ["Print", "Proof"], unitsPerBuyer: 1 });
+      await show("sales?name=prints");
+      /** Waits for the figure, and returns the table's row of that moment. */
+      const rowWhenHeld = (units: number): Promise<string> =>
+        eventually(`${units} held units`, async () => {
+          const text = (await page.getByRole("main").innerText()).replace(/\s+/g, " ");
+          return text.includes(`Held for the queue ${units} `) && /Print \D*\d+ \d+/.exec(text)?.[0];
+        });
+      assert.equal(await rowWhenHeld(2), "Print 3 2");
+      await api("DELETE", `holds/${id}`);
+      assert.equal(await rowWhenHeld(0), "Print 5 0");
+      await api("POST", "holds", { name: "Print", quantity: 2, customer: "ned", skipQueue: true });
+      await rowWhenHeld(2);
+      await api("PATCH", "items/Print", { hidden: true });
+      assert.match(await rowWhenHeld(0), / 3 2$/);
+      await page.getByText(/The queue gets none .* hidden while others are not/).waitFor();
+    },
+  );
 
   await t.test("an item's history has the quantity of a transfer", async () => {
     await api("POST", "locations", { name: "north" });

@@ -155,6 +155,7 @@ describe("holds with several lines (baskets)", { concurrency: true }, () => {
     );
     assert.deepEqual(await listed(`after=${(await send("GET /holds?limit=2")).next}`), [2]);
     await refused("malformed", "POST /holds/release", {});
+    await refused("malformed", "POST /holds/release", { customer: "ann@x.org", version: 1 });
     await refused("item-not-found", "POST /holds/release", { name: "None" });
     assert.deepEqual(await ok("POST /holds/release", { customer: "ann@x.org", note: "ann phoned" }), {
       released: 2,

@@ -177,10 +177,18 @@ export const bulkReleaseBody = annotate(
       customer: customerFilter,
       name: itemNameFilter,
       ids: optional(list("ids", holdId, requestLimits.pageMax)),
+      version: optional(
+        describe(
+          "The expected `version` of the one hold in `ids`. If it differs, the request is refused. Send it with `restock: false`, so that only the units that you have seen are written off.",
+          integerIn(1),
+        ),
+      ),
       restock: restockField,
       ...noteField,
     }),
     (body) => {
+      if (body.version !== undefined && body.ids?.length !== 1)
+        return invalid('"version" belongs to one hold, so "ids" must list exactly one');
       if (body.restock === false && body.ids === undefined)
         return invalid(
           '"restock": false writes off all units of the selected holds, so you must list the holds in "ids"',
@@ -199,6 +207,8 @@ export const bulkReleaseBody = annotate(
       anyOf: [
         { properties: { customer: false, name: false, ids: false } },
         { required: ["restock"], properties: { restock: { const: false }, ids: false } },
+        { required: ["version"], properties: { version: true, ids: { type: "array", minItems: 2 } } },
+        { required: ["version"], properties: { version: true, ids: false } },
       ],
     },
     examples: [{ customer: "ann@example.com" }],
