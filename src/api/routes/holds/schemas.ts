@@ -207,8 +207,7 @@ export const bulkReleaseBody = annotate(
       anyOf: [
         { properties: { customer: false, name: false, ids: false } },
         { required: ["restock"], properties: { restock: { const: false }, ids: false } },
-        { required: ["version"], properties: { version: true, ids: { type: "array", minItems: 2 } } },
-        { required: ["version"], properties: { version: true, ids: false } },
+        { required: ["version"], properties: { version: { minimum: 1 }, ids: { minItems: 2 } } },
       ],
     },
     examples: [{ customer: "ann@example.com" }],
