@@ -20,7 +20,7 @@ const histories = fc
   )
   .map((edits) => edits.map((edit, i): StockEdit => ({ ...edit, origin: position(i + 1) })));
 
-test("each restored shelf has the lesser of what it had and what it really has, also from a later backup", () => {
+test("each restored shelf has the lesser of what it had and what it really has, also from a later backup", async () => {
   const property = fc.property(histories, fc.nat(20), (edits, laterBackup) => {
     const { writeOffs, nettedItems } = planNetLosses(edits);
     for (const id of ids) {
@@ -39,5 +39,5 @@ test("each restored shelf has the lesser of what it had and what it really has, 
       assert.equal(nettedItems.includes(id), isNetted);
     }
   });
-  fc.assert(property, { seed: 144, numRuns: 500 });
+  await fc.assert(property, { seed: 144, numRuns: 500 });
 });
