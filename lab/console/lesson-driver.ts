@@ -1,8 +1,10 @@
 /** Performs the single steps of a lesson on a running market: orders, look-ups and injected faults. */
+
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import type { FaultRequest } from "../../src/health/faults.ts";
 import { quorumStatusOf } from "../../src/health/majority.ts";
+import { itemNameInUrl } from "../../src/market/values/names.ts";
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
 import { askStatus } from "../../src/processes/supervisor/control/control-client.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
@@ -65,7 +67,7 @@ export class LessonDriver {
   /** Looks the item up at one front-end, without the public port, which would choose any. */
   lookUpAt({ address, port }: ClusterStatus["processes"][number]): Promise<Answer> {
     const { resource, token } = this.#market;
-    return call(`http://${address}:${port}/api/${resource}/${encodeURIComponent(this.item)}`, { token });
+    return call(`http://${address}:${port}/api/${resource}/${itemNameInUrl(this.item)}`, { token });
   }
 
   /** Creates a new "Lifeboat" item, and returns its name. */

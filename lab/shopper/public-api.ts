@@ -85,7 +85,7 @@ export function createPublicApiService(options: ClientOptions): ShopService {
       });
       return { items: await client.allItems(), positions: facts.position !== undefined };
     },
-    item: (name) => client.item(name),
+    item: (name) => client.item({ name }),
     search: async (item) => {
       const { items, next, facts } = await client.items(searchFilterForItem(item));
       return { items, complete: next === undefined, facts };

@@ -2,6 +2,7 @@
  * Sends requests to front-ends, and records each operation with its start and end time in a history
  * (lab/check/history.ts). A write that gets no answer is retried at the next front-end with the same idempotency key.
  */
+
 import { randomBytes } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
 import { BazaarClient } from "../../src/client/client.ts";
@@ -18,6 +19,7 @@ import type {
   Side,
 } from "../../src/client/types.ts";
 import { present } from "../../src/lib/assert.ts";
+import { itemNameInUrl } from "../../src/market/values/names.ts";
 import { type HistoryRecorder, openHistoryRecorder, type RecordedOperation } from "../shopper/recorder.ts";
 import type { PipelinedAnswer } from "./pipelined-reader.ts";
 
@@ -61,7 +63,7 @@ export class Endpoint {
   }
 
   itemPath(name: string): string {
-    return `/${this.#resource}/${encodeURIComponent(name)}`;
+    return `/${this.#resource}/${itemNameInUrl(name)}`;
   }
 
   listPath(topic: string): string {

@@ -96,7 +96,7 @@ export interface components {
          *     }
          */
         readonly NewItem: {
-            /** @description The item's name, which must be unique and not only digits. If you rename the item, existing orders keep its old name. */
+            /** @description The item's name, which must be unique. If you rename the item, existing orders keep its old name. */
             readonly name: string;
             /** @description A longer name. */
             readonly title?: string;
@@ -176,7 +176,7 @@ export interface components {
             readonly topic?: string;
             /** @description Your own unique code, such as a barcode. */
             readonly sku?: string;
-            /** @description The item's name, which must be unique and not only digits. If you rename the item, existing orders keep its old name. */
+            /** @description The item's name, which must be unique. If you rename the item, existing orders keep its old name. */
             readonly name?: string;
             /** @description The units that you counted on the shelf, including those that are held or wait to be shipped. Do not count units that were sold while `requiresShipping` was off: Bazaar treats them as already gone. */
             readonly onHand?: number;

@@ -22,7 +22,7 @@ import type * as O from "./order-types.ts";
 import { type PaymentProvider, type Payout, payOut } from "./pay-out.ts";
 import { askQueue, salePath, waitInQueue } from "./queue.ts";
 import * as reply from "./replies.ts";
-import { Requester } from "./requester.ts";
+import { Requester, withQuery } from "./requester.ts";
 import { allRows, changeWaitSeconds, eachRow, pageMax } from "./results.ts";
 import { runPayouts } from "./run-payouts.ts";
 import type * as S from "./sale-types.ts";
@@ -63,10 +63,15 @@ export class BazaarClient {
     return this.#itemPath.find();
   }
 
-  /** Find an item by its name, by its id, or by `{ sku }`. See `GET /items/{name}`. */
+  /**
+   * Find an item by its name, by its id, or by `{ sku }`. A string is a name, and a number is an id. If a string of
+   * digits is also the id of another item, the call throws a `TypeError`. `{ name }` is always a name. See `GET /items/{name}`.
+   */
   async item(name: T.ItemName): Promise<T.ItemResult> {
-    if (typeof name === "object") return reply.onlyItem(await this.#itemPath.read("", { sku: name.sku }));
-    return reply.item(await this.#itemPath.read(`/${encodeURIComponent(name)}`));
+    if (typeof name === "object" && "sku" in name)
+      return reply.onlyItem(await this.#itemPath.read("", { sku: name.sku }));
+    const { below, query } = await this.#itemPath.locate(name);
+    return reply.item(await this.#itemPath.read(below, query));
   }
 
   /** Read one page of items, sorted by id. See `GET /items`. */
@@ -100,14 +105,11 @@ export class BazaarClient {
 
   /**
    * Change an item's price, texts, terms of sale, product or bundle components, or its stock at a location.
-   * See `PATCH /items/{name}`.
+   * Name the item as in `item`, but not by its sku. See `PATCH /items/{name}`.
    */
-  async changeItem(
-    nameOrId: string | number,
-    change: T.ItemChange,
-    key?: string,
-  ): Promise<T.ItemChangeResult> {
-    const path = `/${await this.resource()}/${encodeURIComponent(nameOrId)}`;
+  async changeItem(nameOrId: T.NameOrId, change: T.ItemChange, key?: string): Promise<T.ItemChangeResult> {
+    const { below, query } = await this.#itemPath.locate(nameOrId);
+    const path = withQuery(`/${await this.resource()}${below}`, query);
     return await this.#api.change("PATCH", path, change, key, reply.changedItem);
   }
 

@@ -2,8 +2,10 @@
 import { readData } from "./answers.ts";
 import { ClientFailure } from "./failure.ts";
 import { parseCluster, reasonIn } from "./parse.ts";
+import { item as parseLookUp } from "./replies.ts";
 import type { Query, Requester } from "./requester.ts";
 import type { FinalReply } from "./sender.ts";
+import type { NameOrId } from "./types.ts";
 
 /** The URL path under which every market serves its items, whatever it calls them. A published system's tiers lack it. */
 const genericItemPath = "-/items";
@@ -47,6 +49,22 @@ export class ItemPath {
       if (status !== 404 || reasonIn(body) === "item-not-found") return reply;
     }
     return await this.#requester.read(`/${await this.find()}${below}`, query);
+  }
+
+  /**
+   * Returns the end of one item's URL. The API reads digits in a path as an id, so such a name needs a query.
+   * Throws if a string could mean two items, because programs often keep ids as strings.
+   */
+  async locate(item: NameOrId): Promise<{ readonly below: string; readonly query: Query }> {
+    const given = typeof item === "object" ? item.name : item;
+    const below = `/${encodeURIComponent(given)}`;
+    if (typeof item === "number" || !/^[0-9]+$/.test(`${given}`)) return { below, query: {} };
+    const withId = typeof item === "string" ? parseLookUp(await this.read(below)) : undefined;
+    if (withId?.kind === "found" && withId.item.name !== given)
+      throw new TypeError(
+        `"${given}" could be a name, or the id of ${JSON.stringify(withId.item.name)}; pass the number ${given} for the id, or { name: "${given}" } for the name`,
+      );
+    return { below, query: { by: "name" } };
   }
 
   async #findResource(): Promise<string> {

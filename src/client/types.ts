@@ -92,8 +92,14 @@ export type Sale = Omit<Api["Sale"], "available" | "held" | "waiting"> & {
 /** A customer's entry on the waiting list for an item that is sold out. */
 export type WaitingListEntry = Api["WaitingListEntry"];
 
+/**
+ * Identifies an item by its name or its id. A string is a name, and a number is an id. A string of digits that is also
+ * the id of another item could mean either, so the call throws a `TypeError`. `{ name }` is always a name.
+ */
+export type NameOrId = string | number | { readonly name: string };
+
 /** Identifies an item by its name, id or sku. */
-export type ItemName = string | number | { readonly sku: string };
+export type ItemName = NameOrId | { readonly sku: string };
 
 /** One line of an order. The item is identified by its name, id or sku. */
 export type LineWish = MergedVariants<Api["LineToBuy"] | Api["LineToSell"]> & { readonly quantity: number };

@@ -157,6 +157,7 @@ export const safeDefaultsSince = 16;
  * - An exchange of discounted units must have adjustments.
  * - A release can name the version of its hold.
  * - Two variants of a product cannot get the same options, and a new sale cannot have opened long ago.
+ * - An item's name can be only digits.
  */
 export const recordedFactsSince = 17;
 

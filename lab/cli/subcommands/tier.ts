@@ -15,6 +15,7 @@ import {
   marketOfDialect,
   requireCourseSupportsMarket,
   requireMarketFitsDialect,
+  requireNamesFitTiers,
 } from "../../../src/cli/startup/up-options.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../../src/lib/command-line/command-failure.ts";
@@ -165,6 +166,7 @@ export async function run(
   const market = flags.market === undefined ? undefined : await chooseMarket(flags.market, directory);
   if (market !== undefined) requireCourseSupportsMarket(market);
   if (market !== undefined && stored === undefined) requireMarketFitsDialect(system, market, "tier");
+  if (market !== undefined) requireNamesFitTiers(market);
   await requireTierAddress(own);
   const { file, lock } = await openDirectory(directory, system, own.name, market);
   const configs = buildCourseConfigs(

@@ -60,7 +60,7 @@ export const flask: Dialect = {
           },
           refused: { "item-not-found": errorReply(404, "Stock not found") },
         },
-        consistencyOf(query),
+        `by=name&${consistencyOf(query)}`,
       ),
     "POST /orders": (_, { body: { stock_name: name, trade_type, quantity } }) =>
       placeOrder(

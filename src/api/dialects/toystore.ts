@@ -23,7 +23,7 @@ export const toystore: Dialect = {
       lookUpItem(
         name,
         { done: ({ name, quantity: qty, price: cost }) => ({ name, qty, cost }) },
-        consistencyOf(query),
+        (new URLSearchParams(query).get("by") === "name" ? "by=name&" : "") + consistencyOf(query),
       ),
     "POST /orders": (_, { body }) =>
       placeOrder(

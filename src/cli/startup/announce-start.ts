@@ -6,6 +6,7 @@ import type { ServiceAddress } from "../../lib/net/address.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { poll } from "../../lib/waiting.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
+import { itemNameInUrl } from "../../market/values/names.ts";
 import { servedConnectionsMax } from "../../processes/frontend/connections/client-connections.ts";
 import type { RunSettings } from "../../processes/supervisor/children/layout.ts";
 import { openFilesMax } from "../../processes/supervisor/children/open-files.ts";
@@ -236,12 +237,11 @@ export async function announceReady(
   const { resource, items } = cluster.file.market;
   const [item] = items;
   const pathOf = (name: string): string =>
-    (flags.dialect && dialects[flags.dialect].examplePath?.(name)) ?? `/${resource}/${name}`;
+    (flags.dialect && dialects[flags.dialect].examplePath?.(encodeURIComponent(name))) ??
+    `/${resource}/${itemNameInUrl(name)}`;
   // A newcomer gets one thing to try, which is the console.
   const target =
-    isSample && flags.console !== 0 && !flags.dialect
-      ? undefined
-      : item && url + pathOf(encodeURIComponent(item.name));
+    isSample && flags.console !== 0 && !flags.dialect ? undefined : item && url + pathOf(item.name);
   const example = target && `\ntry         curl ${/[?'()*![]/.test(target) ? quoteForShell(target) : target}`;
   output.announce(
     "ready",

@@ -138,13 +138,13 @@ describe("the --market flag", () => {
   test("an invalid market file's error lists up to fifty problems with their JSON paths, and counts the rest", async () => {
     writeFileSync(
       file,
-      JSON.stringify({ name: "x", resource: "Things", items: [{ name: "7", priceMinor: 1, quantity: 1 }] }),
+      JSON.stringify({ name: "x", resource: "Things", items: [{ name: "", priceMinor: 1, quantity: 1 }] }),
     );
     assert.equal(
       (await refusal(file)).message,
       `${file} is not a valid market file:\n` +
         "  resource must be a word of 1 to 32 letters a to z\n" +
-        "  items[0].name is all digits, which would be read as an item's id; add a letter or another character",
+        "  items[0].name is empty; it must be a text of 1 to 128 characters",
     );
     writeFileSync(file, JSON.stringify({ name: "x", resource: "things", items: new Array(60).fill(7) }));
     assert.match((await refusal(file)).message, /\n {2}and 190 more$/);

@@ -10,6 +10,7 @@ import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { quoteForMessage } from "../../lib/command-line/flags.ts";
 import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
 import { hasStockFields, type MarketDefinition } from "../../market/definition/definition.ts";
+import { isOnlyDigits } from "../../market/values/names.ts";
 import type { Tokens } from "../../processes/supervisor/data-directory/access-token.ts";
 import { CertificateFiles } from "../../processes/supervisor/data-directory/certificate-files.ts";
 import type { DialectName } from "../../protocol/dialects.ts";
@@ -175,6 +176,16 @@ export function requireMarketFitsDialect(
     `\`${chosenBy} ${dialect}\` needs a market that has ${described(expected)}; "${market.name}" has ${described(market)}.`,
     `${chosenBy === "tier" ? "Use" : "Leave --dialect out, or use"} it with \`--market ${dialects[dialect].market}\` and a --data DIR of its own.`,
   );
+}
+
+/** Throws `CommandFailure` for a name of digits, because the published systems' tiers send names and ids in one field. */
+export function requireNamesFitTiers({ items }: Pick<MarketDefinition, "items">): void {
+  const item = items.find(({ name }) => isOnlyDigits(name));
+  if (item !== undefined)
+    throw usageFailure(
+      `The published systems would read the name "${item.name}" as an item's id.`,
+      "Add a letter or another character to that name in the market file.",
+    );
 }
 
 /**

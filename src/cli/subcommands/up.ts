@@ -56,6 +56,7 @@ import {
   openCertificateFiles,
   requireCourseSupportsMarket,
   requireMarketFitsDialect,
+  requireNamesFitTiers,
 } from "../startup/up-options.ts";
 import { UpOutput } from "../startup/up-output.ts";
 
@@ -177,7 +178,10 @@ async function buildSystemOptions(
       ...(market !== undefined && { market }),
     },
     defaultMarket: dialect ? marketOfDialect(dialect) : present(builtinMarkets.get("stocks"), "stocks"),
-    requireMarketFitsFlags: (served) => dialect && requireMarketFitsDialect(dialect, served),
+    requireMarketFitsFlags: (served) => {
+      if (dialect) requireMarketFitsDialect(dialect, served);
+      if (engine === "course") requireNamesFitTiers(served);
+    },
     decide: async (name, identity, cluster) => {
       if (cluster !== undefined) requireAccessToJoin(flags, directory, cluster.file.market);
       up.isNew = cluster === undefined;

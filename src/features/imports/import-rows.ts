@@ -20,11 +20,10 @@ import type { ItemId } from "../../lib/units.ts";
 import { itemDefinition, locationFields } from "../../market/definition/definition-codec.ts";
 import { hasRepeatedName } from "../../market/items/item-links.ts";
 import { defaultLocation, perLocationListCodec } from "../../market/items/item-stock.ts";
-import { minRulesForTerms } from "../../market/items/item-terms.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { copiedBytes } from "../../market/values/field-codecs.ts";
 import { journalSince, safeDefaultsSince } from "../../market/versions.ts";
-import { editFields, type ItemEdit, linkFields } from "../items/edit-fields.ts";
+import { editFields, type ItemEdit, linkFields, minRulesForItem } from "../items/edit-fields.ts";
 import { stockChangeFields } from "../items/stock-changes.ts";
 import { itemSource } from "./sources.ts";
 
@@ -131,7 +130,7 @@ export function minRulesForRows(rows: Uint8Array): number {
   let version = journalSince;
   for (const row of decodeImportRows(rows)) {
     if (row.kind === "add-location") continue;
-    version = Math.max(version, minRulesForTerms(row.kind === "add-item" ? row.item : row));
+    version = Math.max(version, minRulesForItem(row.kind === "add-item" ? row.item : row));
     if ("overwrites" in row) version = Math.max(version, safeDefaultsSince);
   }
   return version;

@@ -1,10 +1,12 @@
 /** The fields that change an item, in a command and in a row of an import. */
 
 import { nullable, optional, type RecordOf, record, signed } from "../../lib/codec.ts";
+import type { ItemDefinition } from "../../market/definition/definition.ts";
 import { componentsRequest, productRequest } from "../../market/items/item-links.ts";
-import { termsChange } from "../../market/items/item-terms.ts";
+import { minRulesForTerms, termsChange } from "../../market/items/item-terms.ts";
 import { itemText, price } from "../../market/values/field-codecs.ts";
-import { nameProblem } from "../../market/values/names.ts";
+import { isOnlyDigits } from "../../market/values/names.ts";
+import { recordedFactsSince } from "../../market/versions.ts";
 import type { StockChanges } from "./stock-changes.ts";
 
 export const editFields = {
@@ -14,7 +16,7 @@ export const editFields = {
   texts: optional(
     64,
     record("an item's texts", {
-      name: optional(1, itemText("a name", nameProblem)),
+      name: optional(1, itemText("a name")),
       title: optional(2, itemText("a title")),
       topic: optional(4, itemText("a topic")),
       sku: optional(8, itemText("a sku")),
@@ -37,3 +39,9 @@ export const linkFields = {
  * `stocks` at other locations.
  */
 export type ItemEdit = RecordOf<typeof editFields & typeof linkFields> & { readonly stocks?: StockChanges };
+
+/** Returns the lowest rules version that supports the name and the terms of sale of a new item or an edit. */
+export function minRulesForItem(fields: ItemDefinition | ItemEdit): number {
+  const name = "name" in fields ? fields.name : fields.texts?.name;
+  return Math.max(minRulesForTerms(fields), isOnlyDigits(name ?? "") ? recordedFactsSince : 1);
+}

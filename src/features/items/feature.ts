@@ -15,7 +15,6 @@ import type { ItemReference } from "../../market/items/item-reference.ts";
 import { describeReference, itemReference, referenceText } from "../../market/items/item-reference.ts";
 import { defaultLocation, locationName, stockAt } from "../../market/items/item-stock.ts";
 import { isHidden, requiresShipping } from "../../market/items/item-table.ts";
-import { minRulesForTerms } from "../../market/items/item-terms.ts";
 import { optionalColumnTerms, type TermName } from "../../market/items/term-declarations.ts";
 import { type Item, resolveItem } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
@@ -35,7 +34,7 @@ import {
   itemRestocked,
   stockChanged,
 } from "./changes.ts";
-import { editFields, type ItemEdit, linkFields } from "./edit-fields.ts";
+import { editFields, type ItemEdit, linkFields, minRulesForItem } from "./edit-fields.ts";
 import { linkEditForNewItem } from "./link-edit.ts";
 import {
   addItem,
@@ -55,7 +54,7 @@ const addCommand = command({
   ...commandDefaults,
   kind: "add-item",
   code: 2,
-  since: ({ item }) => minRulesForTerms(item),
+  since: ({ item }) => minRulesForItem(item),
   body: { item: itemDefinition },
   work: ({ item }) => singleItemWork + 3 * (item.stocks?.length ?? 0),
   affects(_, writeSet) {
@@ -167,7 +166,7 @@ const editCommand = command({
   ...editCommandDefaults,
   kind: "edit-item",
   code: 17,
-  since: (request) => Math.max(request.force ? safeDefaultsSince : journalSince, minRulesForTerms(request)),
+  since: (request) => Math.max(request.force ? safeDefaultsSince : journalSince, minRulesForItem(request)),
   later: {
     code: 55,
     body: {

@@ -68,10 +68,8 @@ export function possibleNames({ id, codeIfNameTaken, variant }: ShopItem, cells:
   const optionsSuffix = variantSuffix(variant.label, fitOptions(variant.options));
   const productName = toStoredName(variant.product);
   const productWithId = appendCodeToName(productName, variant.productId);
-  // A market refuses a name that has only digits, so such a product gets its id even in `plainNames`.
-  const plainProduct = /^\d+$/.test(productName) ? productWithId : productName;
   return {
-    plainNames: { name: rowName || appendNameSuffix(plainProduct, optionsSuffix), product: plainProduct },
+    plainNames: { name: rowName || appendNameSuffix(productName, optionsSuffix), product: productName },
     namesWithId: {
       name: rowName ? appendCodeToName(rowName, code) : appendNameSuffix(productWithId, optionsSuffix),
       product: productWithId,
@@ -83,11 +81,10 @@ export function possibleNames({ id, codeIfNameTaken, variant }: ShopItem, cells:
 function uniqueNames(): (name: string, owner: string, code: string, warn?: AddRowWarning) => string {
   const ownerByName = new Map<string, string>();
   return (name, owner, code, warn = discardWarning) => {
-    const [key, isDigits] = [foldName(name), /^\d+$/.test(name)];
+    const key = foldName(name);
     if (!ownerByName.has(key)) ownerByName.set(key, owner);
-    if (code === "" || (ownerByName.get(key) === owner && !isDigits)) return name;
-    const reason = isDigits ? "has only digits" : "is also used by an earlier row";
-    warn(finding.adjustedValue`The name ${reason}, so a code is added to it.`);
+    if (code === "" || ownerByName.get(key) === owner) return name;
+    warn(finding.adjustedValue`The name is also used by an earlier row, so a code is added to it.`);
     return appendCodeToName(name, code, warn);
   };
 }

@@ -26,15 +26,9 @@ const shopifyProducts = {
     'Boot - 42 / Red [B42] 6490 0 of Boot (Size=42; Color=Red) "Warm & dry, always" in Shoes',
     "Lace 150 9 retired",
     "Lace (lace-1) 200 1",
-    "1984 (novel) 800 1",
+    "1984 800 1",
   ],
-  warnings: [
-    /^4: A negative/,
-    /^5: .* only a picture/,
-    /^7: The sku is also/,
-    /^7: The name is also/,
-    /^8: .* only digits/,
-  ],
+  warnings: [/^4: A negative/, /^5: .* only a picture/, /^7: The sku is also/, /^7: The name is also/],
 };
 const shopifyInventory = {
   format: "shopify-inventory",

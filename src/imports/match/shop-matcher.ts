@@ -211,12 +211,12 @@ class ShopNames {
   /** `product` is the result of `nameProduct`. */
   nameNewItem({ row, identity, items }: ShopRow, product: string | undefined): string {
     const { plainNames, namesWithId } = identity;
-    // `row.name` is the plain name only in the file's first row that has it. A market refuses a name of only digits.
+    // `row.name` is the plain name only in the file's first row that has it.
     const mayBePlain =
       product && row.isNamedAfterProduct
         ? product === plainNames.product
         : isSameName(row.name, plainNames.name);
-    const plainName = mayBePlain && !/^\d+$/.test(plainNames.name) ? plainNames.name : undefined;
+    const plainName = mayBePlain ? plainNames.name : undefined;
     const isFree = (one: string | undefined) =>
       one && !items.withName(one) && !this.#addedNames.has(nameKey(one));
     const name = [plainName, row.fallbackNames?.name].find(isFree) ?? namesWithId.name;

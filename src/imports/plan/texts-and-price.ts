@@ -4,7 +4,7 @@
  */
 
 import type { ItemRow } from "../../market/tables/rows.ts";
-import { nameProblem, newNameProblem, skuProblem, submittedTextProblem } from "../../market/values/names.ts";
+import { newNameProblem, skuProblem, submittedTextProblem, textProblem } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { isCorruptedCode, isDateConvertedFrom, mayBeConvertedFrom } from "../cells/spoiled-codes.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
@@ -62,7 +62,7 @@ export function newSkuProblem(row: ItemFileRow, item: ItemRow | undefined): Find
 
 function invalidTextProblem(field: TextField, value: string): Finding | undefined {
   if (field === "sku" || field === "name") {
-    const reason = field === "sku" ? skuProblem(value) : (nameProblem(value) ?? newNameProblem(value));
+    const reason = field === "sku" ? skuProblem(value) : (textProblem(value) ?? newNameProblem(value));
     return reason === undefined ? undefined : finding.invalidValue`The ${field} ${{ value }} ${reason}.`;
   }
   const reason = submittedTextProblem(value);

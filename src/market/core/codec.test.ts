@@ -222,8 +222,8 @@ for (const [what, bytes] of [
 
 for (const [what, command] of [
   [
-    "an item's name of digits",
-    { ...bootstrapGoods, definition: { ...goods, items: [{ name: "12", priceMinor: 1, quantity: 1 }] } },
+    "an empty name of an item",
+    { ...bootstrapGoods, definition: { ...goods, items: [{ name: "", priceMinor: 1, quantity: 1 }] } },
   ],
   ["a name of 129 code points", order(requestIdInSession(0), "buy", named("x".repeat(129), 1))],
   ["a quantity beyond the bound", order(requestIdInSession(0), "buy", named("Lamp", 1_000_001))],

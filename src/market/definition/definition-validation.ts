@@ -11,14 +11,7 @@ import { quoteCommand } from "../../lib/command-to-type.ts";
 import { hasRepeatedName } from "../items/item-links.ts";
 import { referenceText } from "../items/item-reference.ts";
 import { defaultLocation } from "../items/item-stock.ts";
-import {
-  foldName,
-  nameProblem,
-  newNameProblem,
-  newTextProblem,
-  skuProblem,
-  textProblem,
-} from "../values/names.ts";
+import { foldName, newNameProblem, newTextProblem, skuProblem, textProblem } from "../values/names.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import { isCurrency } from "./currency.ts";
 import type { ItemDefinition, MarketDefinition } from "./definition.ts";
@@ -115,7 +108,7 @@ function withTextRequirements(problem: string | undefined): string | undefined {
 
 function checkItem(problems: ProblemList, path: string, item: ItemDefinition): void {
   const { name, title, topic } = item;
-  problems.add(`${path}.name`, withTextRequirements(textProblem(name)) ?? nameProblem(name));
+  problems.add(`${path}.name`, withTextRequirements(textProblem(name)));
   if (title !== undefined) problems.add(`${path}.title`, withTextRequirements(textProblem(title)));
   if (topic !== undefined) problems.add(`${path}.topic`, withTextRequirements(textProblem(topic)));
   if (item.sku !== undefined) problems.add(`${path}.sku`, skuProblem(item.sku));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { decodeCommand, encodeCommand } from "../../app/schema.ts";
-import { foldName, nameProblem } from "../values/names.ts";
+import { foldName, textProblem } from "../values/names.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import { builtinMarkets } from "./builtin-markets.ts";
 import { fromMinor, marketDecimals, toMinor } from "./currency.ts";
@@ -149,10 +149,6 @@ const invalidFiles: Readonly<Record<string, readonly [value: unknown, ...problem
   "a name that differs in white space only": [
     { ...validFile, items: [rose, { ...rose, name: " Rose" }] },
     "items[1].name repeats the name of items[0] (A–Z and a–z count as equal); rename one",
-  ],
-  "a name of digits": [
-    { ...validFile, items: [{ ...rose, name: "42" }] },
-    "items[0].name is all digits, which would be read as an item's id; add a letter or another character",
   ],
   "invalid SKUs": [
     {
@@ -353,13 +349,13 @@ for (const [name, good] of [
   ["1a", true],
   ["", false],
   ["x".repeat(129), false],
-  ["12", false],
+  ["12", true],
   ["a\u0000b", false],
   ["a\nb", false],
   ["\ud800", false],
 ] as const) {
   test(`${JSON.stringify(name.slice(0, 12))} of length ${name.length} is ${good ? "a valid" : "an invalid"} name`, () => {
-    assert.equal(nameProblem(name) === undefined, good);
+    assert.equal(textProblem(name) === undefined, good);
   });
 }
 

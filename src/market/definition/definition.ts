@@ -16,7 +16,7 @@ import { foldName } from "../values/names.ts";
 export type Side = "buy" | "sell";
 
 export interface ItemDefinition {
-  /** The name is unique, in Unicode NFC, and not all digits. */
+  /** The name is unique, and in Unicode NFC. */
   readonly name: string;
   readonly title?: string;
   readonly topic?: string;

@@ -5,9 +5,8 @@
  * The outcome of an order depends on the comparison, so every replica must get the same result, even when the log is
  * replayed years later. Searching changes no state, so it can ignore case in every script (search-text.ts).
  *
- * Every text in the log passes `textProblem`, and every item name also passes `nameProblem`. Newly submitted texts are
- * cleaned too, and must pass the stricter `newTextProblem` and `newNameProblem`. Older texts may fail these stricter
- * checks, and stay as they are.
+ * Every text in the log passes `textProblem`. Newly submitted texts are cleaned too, and must pass the stricter
+ * `newTextProblem` and `newNameProblem`. Older texts may fail these stricter checks, and stay as they are.
  */
 
 import { findInvisibleCharacter } from "./invisible-characters.ts";
@@ -56,17 +55,12 @@ export function textProblem(text: string): string | undefined {
   return undefined;
 }
 
-/**
- * Validates an item's name, and returns the problem if there is one. Slashes are allowed, since a URL can encode them
- * as `%2F`. A name of only digits is not, because a number in a URL is an item's id.
- */
-export function nameProblem(name: string): string | undefined {
-  const problem = textProblem(name);
-  if (problem !== undefined) return problem;
-  if (/^[0-9]+$/.test(name))
-    return "is all digits, which would be read as an item's id; add a letter or another character";
-  return undefined;
-}
+/** Whether a name looks like an item's id. */
+export const isOnlyDigits = (name: string): boolean => /^[0-9]+$/.test(name);
+
+/** The end of an item's URL, for its name. Digits in a path are an id, unless the query says otherwise. */
+export const itemNameInUrl = (name: string): string =>
+  isOnlyDigits(name) ? `${name}?by=name` : encodeURIComponent(name);
 
 /**
  * Validates a sku, and returns the problem if there is one. Unlike in names, white space is not normalised, because a

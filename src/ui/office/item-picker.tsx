@@ -1,6 +1,8 @@
 /** The one way to name an item or a product in the back office: a search on the server, as an ARIA combobox. */
+
 import type { ComponentChildren, JSX } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { itemNameInUrl } from "../../market/values/names.ts";
 import { formatInteger } from "../shared/format.ts";
 import { useAsyncData } from "../shared/market-data.ts";
 import { nonEmptyLines, type Picked } from "./form-values.ts";
@@ -36,7 +38,7 @@ async function search(request: SendRequest, text: string, of: "name" | "product"
   // Two skus may differ only in case, and then the user must choose.
   const [inOtherCase, rival] = byText.filter(({ sku }) => isExactly(text, sku));
   // A short name can be a part of so many others that it is not on the first page.
-  const named = found.length < searchedMax ? [] : await find(`items/${encodeURIComponent(text)}`);
+  const named = found.length < searchedMax ? [] : await find(`items/${itemNameInUrl(text)}`);
   const exact =
     bySku[0] ??
     [...named, ...found].find((item) => isExactly(text, item[of])) ??

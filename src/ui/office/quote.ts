@@ -2,7 +2,9 @@
  * Computes the shipping, discounts and taxes of an order that staff enter by hand. Each tax is recorded per order line,
  * so that a later return refunds exactly the tax of the returned units.
  */
+
 import { splitByWeight, sum } from "../../market/money/allocation/line-shares.ts";
+import { itemNameInUrl } from "../../market/values/names.ts";
 import { parseMinorUnits, plural } from "../shared/format.ts";
 import type { Api } from "../shared/market-data.ts";
 import { type FormValues, parseAmountField, pickedFromForm } from "./form-values.ts";
@@ -137,7 +139,7 @@ export function computeAdjustments(
 }
 
 export const readItem = async (request: SendRequest, item: string | number): Promise<Api["Item"]> =>
-  (await request<Api["Item"]>("GET", `items/${encodeURIComponent(item)}`)).data;
+  (await request<Api["Item"]>("GET", `items/${typeof item === "number" ? item : itemNameInUrl(item)}`)).data;
 
 /** Looks up the items that the user picked, with their current prices. */
 export async function lookUpEnteredLines(

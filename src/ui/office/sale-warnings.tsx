@@ -1,4 +1,5 @@
 import type { ComponentChildren, JSX } from "preact";
+import { itemNameInUrl } from "../../market/values/names.ts";
 import { type Api, useFoundRows, useOffice, useReloadedOnChange, withQuery } from "./office.ts";
 import { itemLink, Link } from "./pieces.tsx";
 
@@ -20,7 +21,7 @@ type Place = Readonly<{ item?: number; sale?: string }>;
 
 /** Links to the page that has the remedy, unless the user is on it. */
 function Remedy({ kind, name, item, sale }: Warning & Place): ComponentChildren {
-  const paths = kind === "bypassed-terms" ? [`items/${encodeURIComponent(name)}`] : [];
+  const paths = kind === "bypassed-terms" ? [`items/${itemNameInUrl(name)}`] : [];
   const [used] = useFoundRows<Api["Item"]>(paths, ({ id }) => id).data ?? [];
   const link =
     paths.length > 0 ? used && used.id !== item && itemLink(used) : name !== sale && saleLink(name);

@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { present } from "../../lib/assert.ts";
 import { highestPurchaseLimit } from "../../market/items/highest-purchase-limit.ts";
+import { itemNameInUrl } from "../../market/values/names.ts";
 import { formatInteger } from "../shared/format.ts";
 import { ActionButton, Section } from "../shared/parts.tsx";
 import { formatDateTime, toDateTimeInputValue } from "./days.ts";
@@ -45,7 +46,7 @@ interface SaleTarget {
 
 const saleItemPaths = (items: readonly string[], products: readonly string[]): readonly string[] =>
   [
-    ...items.map((name) => `items/${encodeURIComponent(name)}`),
+    ...items.map((name) => `items/${itemNameInUrl(name)}`),
     ...products.map((product) => withQuery("items", { product })),
   ].slice(0, nameLookupsMax);
 

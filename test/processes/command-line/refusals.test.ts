@@ -118,6 +118,18 @@ test("`up` refuses a port that is in use, and flags that contradict the existing
   assert.equal((await market.status()).market, "garden");
 });
 
+test("`up` refuses to run a published protocol with an item whose name is only digits", async (t) => {
+  const [file, data] = ["market.json", "data"].map((name) => join(temporaryDirectory(t), name)) as [
+    string,
+    string,
+  ];
+  const items = [{ name: "1984", priceMinor: 900, quantity: 1 }];
+  writeFileSync(file, JSON.stringify({ name: "books", resource: "books", items }));
+  const asked = await bazaar("up", "--data", data, "--protocol", "pygmy", "--market", file);
+  assertRefused(asked, 'would read the name "1984" as an item', "Add a letter");
+  assert.equal(existsSync(data), false);
+});
+
 test("`up` refuses a market that is incompatible with the API selected by --dialect, but only warns about missing items", async (t) => {
   const fresh = join(temporaryDirectory(t), "data");
   const asked = await bazaar("up", "--data", fresh, "--dialect", "asterix", "--market", "toys");

@@ -7,7 +7,6 @@ import { isoTimeAdvice, parseIsoTime } from "../../../lib/iso-time.ts";
 import { findTimeZone, zoneNamePattern, zoneNameRequirement } from "../../../lib/time-zone.ts";
 import {
   cleanName,
-  nameProblem,
   newNameProblem,
   newTextProblem,
   skuProblem,
@@ -93,14 +92,11 @@ export const newText = createTextSchema(
   newTextProblem,
 );
 
-/**
- * The schema of an item name that will be stored. It is cleaned like `newText`, must be usable in a URL, and must not
- * look like an id.
- */
+/** The schema of a name that will be stored. It is cleaned like `newText`, and must be usable in a URL. */
 export const newName = createTextSchema(
-  { not: { pattern: "^\\s*([0-9]*|\\.{1,2})\\s*$" } },
+  { not: { pattern: "^\\s*\\.{0,2}\\s*$" } },
   cleanIfString,
-  (name) => newTextProblem(name) ?? nameProblem(name) ?? newNameProblem(name),
+  newNameProblem,
 );
 
 export function integerIn(minimum: number, maximum = Number.MAX_SAFE_INTEGER): Reader<number> {

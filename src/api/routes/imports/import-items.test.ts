@@ -85,7 +85,7 @@ test("an import tolerates a sku that a spreadsheet mangled (such as 4.00638E+12)
 });
 
 test("an import with invalid rows imports nothing, and a dry run lists every problem with its line number", async () => {
-  const file = "name,sku,price\nGood,,1\n,S-1,1\nFree,,\nGood,,2\n1234,,1\nA,4006381333931,1\n";
+  const file = "name,sku,price\nGood,,1\n,S-1,1\nFree,,\nGood,,2\n..,,1\nA,4006381333931,1\n";
   const { answer } = await postImport(file);
   assert.deepEqual(statusAndReason(answer), [422, "file-refused"]);
   const { reply } = await postImport(file, "?dryRun=true");

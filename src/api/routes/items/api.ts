@@ -7,13 +7,24 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { csvStyleParameters, withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators, allowVisitors, callerAudience } from "../../http/request/caller.ts";
-import { addPositionHeader, respondData, respondProblem } from "../../http/request/http-context.ts";
+import {
+  addPositionHeader,
+  rejectRequest,
+  respondData,
+  respondProblem,
+} from "../../http/request/http-context.ts";
 import { itemNotFound, malformed } from "../../http/request/problem.ts";
 import { type Call, replySchemasByMediaType, route } from "../../http/route.ts";
-import { text } from "../../http/schemas/fields.ts";
-import { describe, optional, readValue } from "../../http/schemas/reader.ts";
+import { oneOfWords, text } from "../../http/schemas/fields.ts";
+import { describe, optional, readValue, type ValuesOf } from "../../http/schemas/reader.ts";
 import { boolean, data, integer, page, string } from "../../http/schemas/replies.ts";
-import { allDigits, freshnessParameters, type PathParameter, parseDigits } from "../../http/schemas/url.ts";
+import {
+  allDigits,
+  freshnessParameters,
+  type PathParameter,
+  parameter,
+  parseDigits,
+} from "../../http/schemas/url.ts";
 import { countSheet, countSheetParameter } from "./count-sheet.ts";
 import { exportItems } from "./export-items.ts";
 import { itemChangeBody, newItemBody } from "./item-body.ts";
@@ -22,29 +33,33 @@ import { itemFilters, listItems } from "./item-lists.ts";
 import { itemRefusals } from "./refusals.ts";
 import { itemReply } from "./schemas.ts";
 
-/**
- * Parses the path segment that names an item. A segment of only digits is an id; an id that is out of range gets 404.
- */
-const itemPathParameter: PathParameter<Exclude<ItemReference, { kind: "sku" }>> = {
-  schema: string,
-  read(given) {
-    if (!allDigits.test(given)) {
-      const name = readValue(text, given, "the item's name");
-      return "status" in name ? name : { value: { kind: "name", name: name.value } };
-    }
-    const id = parseDigits(given) ?? 0;
-    return id >= 1 && id <= requestLimits.itemsMax
-      ? { value: { kind: "id", id: itemId(id) } }
-      : itemNotFound(given);
-  },
+const itemPathParameter: PathParameter<string> = { schema: string, read: (value) => ({ value }) };
+
+const byName = {
+  by: parameter(
+    "With `name`, the path has the item's name even if it is only digits. Send it whenever a program puts a name into the path.",
+    oneOfWords("name"),
+  ),
 };
 
-function lookUpItem({
-  context,
-  http,
-  parameter: item,
-  consistency,
-}: Call<Exclude<ItemReference, { kind: "sku" }>>): void {
+type NameOrId = Exclude<ItemReference, { kind: "sku" }>;
+
+/** Gives a handler the item that the path names. Digits are an id, and one that is out of range gets 404. */
+const withItemOfPath =
+  (handle: (call: Call<NameOrId>) => void) =>
+  (call: Call<string, ValuesOf<typeof byName>>): void => {
+    const { parameter: given, query } = call;
+    if (query.by === "name" || !allDigits.test(given)) {
+      const name = readValue(text, given, "the item's name");
+      if ("status" in name) return rejectRequest(call.http, name);
+      return handle({ ...call, parameter: { kind: "name", name: name.value } });
+    }
+    const id = parseDigits(given) ?? 0;
+    if (id < 1 || id > requestLimits.itemsMax) return rejectRequest(call.http, itemNotFound(given));
+    return handle({ ...call, parameter: { kind: "id", id: itemId(id) } });
+  };
+
+function lookUpItem({ context, http, parameter: item, consistency }: Call<NameOrId>): void {
   context.items.read({
     http,
     query: { kind: "item", item: item.kind === "id" ? item.id : item.name },
@@ -97,23 +112,24 @@ export const api = featureApi({
       handle: addItem,
     }),
     route("GET /{items}/:name", {
-      summary: "Get an item by its name. A name that consists only of digits is read as the item's id.",
+      summary: "Get an item by its name or its id. Digits are an id, unless you send `by=name`.",
       allow: allowVisitors,
       parameter: itemPathParameter,
-      query: freshnessParameters,
+      query: { ...byName, ...freshnessParameters },
       reply: data(itemReply),
       errors: ["item-not-found"],
-      handle: lookUpItem,
+      handle: withItemOfPath(lookUpItem),
     }),
     route("PATCH /{items}/:name", {
       summary:
         "Change an item, for example its price or its purchase limits. To add or remove stock, send `delta`. To record a count, send `onHand` and `expected`.",
       allow: allowOperators("stock"),
       parameter: itemPathParameter,
+      query: byName,
       unreadBody: replySchemasByMediaType(itemChangeBody),
       reply: data(itemReply),
       changes: { commands: ["change-item", "edit-item"], counter: itemChangeCounter },
-      handle: changeItem,
+      handle: withItemOfPath(changeItem),
     }),
   ],
   replies: {

@@ -56,7 +56,7 @@ interface TextSchemas {
 }
 
 const nameDescription =
-  "The item's name, which must be unique and not only digits. If you rename the item, existing orders keep its old name.";
+  "The item's name, which must be unique. If you rename the item, existing orders keep its old name.";
 const itemPrice = describe("The unit price in the currency's smallest unit, such as cents.", price);
 
 const labelFields = (other: Reader<string>, entry: typeof optionalOrNull) => ({

@@ -34,7 +34,8 @@ function submitItemCommand<Body extends { readonly note?: string }>(
   const { context, http } = call;
   readChangeBody(context, http, (given) => {
     const submitCleaned = (): void => {
-      const body = readValue(schema, given);
+      const inQuery = { place: "the query string", names: Object.keys(call.route.query ?? {}) };
+      const body = readValue(schema, given, "", inQuery);
       if ("status" in body) return rejectRequest(http, body);
       const { note, ...fields } = body.value;
       return submit(call, commandFor(fields), { note });

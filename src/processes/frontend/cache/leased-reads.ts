@@ -109,7 +109,9 @@ interface PendingRead<Reader> {
  * cannot collide with the cache key of a topic's list.
  */
 function unknownItemKey(cacheable: CacheableRead): CacheKey {
-  return `\0${cacheable.kind === "id" ? cacheable.id : cacheable.kind === "name" ? cacheable.name : ""}`;
+  // The kind tells the id 7 from the name "7".
+  const value = cacheable.kind === "id" ? cacheable.id : cacheable.kind === "name" ? cacheable.name : "";
+  return `\0${cacheable.kind} ${value}`;
 }
 
 export class LeasedReads<Reply, Reader> implements HeldLease {

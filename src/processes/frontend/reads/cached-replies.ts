@@ -15,6 +15,7 @@ import type { Metrics } from "../../../api/http/request/metrics.ts";
 import { present } from "../../../lib/assert.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import { isHidden } from "../../../market/items/item-table.ts";
+import { itemNameInUrl } from "../../../market/values/names.ts";
 import type { LeasedReads } from "../cache/leased-reads.ts";
 import {
   type CachedUrlsFunction,
@@ -85,7 +86,7 @@ export function createCachedUrlsFunction(resource: string): CachedUrlsFunction {
     const prefix = typeof key === "string" && key.startsWith(publicPagePrefix) ? publicPagePrefix : "";
     const endings =
       typeof key === "number"
-        ? [`/${encodeURIComponent(rows[0]?.name ?? key)}`, `/${key}`]
+        ? [...rows.map(({ name }) => `/${itemNameInUrl(name)}`), `/${key}`]
         : [queryStringForPage(key)];
     return [`/${resource}`, `/api/${resource}`, "/api/-/items"].flatMap((path) =>
       endings.map((ending) => [prefix, path, ending].join("")),

@@ -1,6 +1,8 @@
 /** A sample market's first screen: steps that work in any order, and whose effects appear in the picture of the processes. */
+
 import type { ComponentChildren, JSX } from "preact";
 import { quorumStatusOf } from "../../../health/majority.ts";
+import { itemNameInUrl } from "../../../market/values/names.ts";
 import type { ClusterStatus, ProcessRow } from "../../../protocol/process.ts";
 import type { MarketReply } from "../../shared/actions.ts";
 import { formatInteger } from "../../shared/format.ts";
@@ -90,8 +92,7 @@ function TrySteps({ state, actions, cluster }: ScreenProps & { cluster: ClusterS
   const dead = cluster.processes.find(({ role, life }) => role === "order" && life === "down");
   const { replicas, needed, spare } = quorumStatusOf(cluster);
   const hasFailover = replicas > needed;
-  const lookUp = async (): Promise<void> =>
-    setSeen(await ask("GET", `${resource}/${encodeURIComponent(name)}`));
+  const lookUp = async (): Promise<void> => setSeen(await ask("GET", `${resource}/${itemNameInUrl(name)}`));
   const trade = async (type: Order["type"]): Promise<void> => {
     const order = await ask<Order>("POST", "orders", { name, quantity: 1, type });
     setPlaced(order);

@@ -153,7 +153,6 @@ test("a request to add an item is refused with an explanation if any of its fiel
   const item = { name: "fox", priceMinor: 999, quantity: 100 };
   assertRefused(readItemRequest, [
     [7, /got 7/],
-    [{ ...item, name: "123" }, /all digits/],
     [{ ...item, price: 9.99 }, /"price" is not a field/],
     [{ ...item, priceMinor: 9.99 }, /priceMinor must be an integer from 0/],
     [{ ...item, quantity: -1 }, /quantity must be an integer from 0/],
@@ -190,7 +189,7 @@ test("a malformed request to change an item is refused with a reason, and a vali
     [{ onHand: 5, expected: 6, delta: 1 }, /either delta or onHand/],
     [{ retired: "yes" }, /retired must be true or false; got "yes"/],
     [{ availableFrom: "2027-03-01 09:00" }, /availableFrom must be a time with its offset from UTC/],
-    [{ name: "12" }, /name is all digits/],
+    [{ name: ".." }, /name cannot be used in a URL/],
     [
       { availableFrom: "2027-03-01T09:00Z", availableUntil: "2027-03-01T09:30+01:00" },
       /availableFrom \(2027-03-01T09:00:00.000Z\) is after availableUntil \(2027-03-01T08:30:00.000Z\)/,
