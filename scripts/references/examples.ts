@@ -9,7 +9,7 @@ const elementsMax = 2;
 
 /** The fields whose values differ from run to run, besides those that `hideVaryingText` recognizes. */
 const varyingFields = new Set(
-  "position next delivered keyId change secret ticket seed seedHash rank opensIn retryIn behindSeconds port term".split(
+  "position previewId next delivered keyId change secret ticket seed seedHash rank opensIn retryIn behindSeconds port term".split(
     " ",
   ),
 );

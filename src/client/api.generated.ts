@@ -2906,7 +2906,7 @@ export interface components {
              * @enum {string}
              */
             readonly decimal?: "comma" | "point";
-            /** @description With `format=csv`: exports a count sheet, with the columns `sku`, `name`, `location`, an empty `counted`, and `on hand at export`. Fill it in, and import it with `job=count`. */
+            /** @description With `format=csv`: exports a count sheet, with the columns `sku`, `name`, `location`, an empty `counted`, `on hand at export` and `moment of export`. Fill it in, and import it with `job=count`. */
             readonly countSheet?: boolean;
             /** @description Only items of this topic. */
             readonly topic?: string;

@@ -1,5 +1,5 @@
 /** Imports a file as its author would: previews it, and takes only those offers that are true of the file. */
-import type { Caller, Reply } from "./callers.ts";
+import { type Caller, type Reply, withoutDigest } from "./callers.ts";
 import type { Attempt } from "./drawn-file.ts";
 
 export class Author {
@@ -20,8 +20,8 @@ export class Author {
   /** Repeats the dry run with true remedies, until it has no problem, or none that the author can answer. */
   async preview(): Promise<Reply> {
     const reply = await this.send(true);
-    const open = this.#attempt.truths.filter((one) => !this.answers.includes(one));
-    const truth = open.find(reply.offers);
+    const open = this.#attempt.truths.filter((one) => !this.answers.map(withoutDigest).includes(one));
+    const truth = open.map(reply.offers).find(Boolean);
     if (truth === undefined) return reply;
     // The author says all that they know about the columns in one round.
     const isColumn = (one: string): boolean => one.startsWith("column=");

@@ -13,8 +13,8 @@ export interface PreviewedValue {
 
 export interface Reply {
   readonly isStopped: boolean;
-  /** Whether the reply offers this remedy, which is written as `parameter=value`. */
-  offers(remedy: string): boolean;
+  /** Returns the remedy as the reply offers it, if it does. Both are written as `parameter=value`. */
+  offers(remedy: string): string | undefined;
   readonly warnings?: readonly object[];
   readonly preview?: readonly PreviewedValue[];
   readonly previewId?: string;
@@ -24,6 +24,10 @@ export interface Reply {
 export type Caller = (attempt: Attempt, parameters: readonly string[], dryRun: boolean) => Promise<Reply>;
 
 export const splitPair = (text: string) => text.split(/=(.*)/s, 2) as [string, string];
+
+/** An offered answer may have a digest of what was asked, which an author cannot know beforehand. */
+export const withoutDigest = (answer: string): string =>
+  answer.replace(/(?<=^[\w=-]+?)(?:@|-(?=[\da-f]{8}))[\da-f]{8}/, "");
 
 interface Problem {
   readonly code: string;
@@ -38,14 +42,15 @@ interface Problem {
 function replyOf(result: object): Reply {
   const { problems } = result as { readonly problems: readonly Problem[] };
   assert(problems, `the request is understood: ${JSON.stringify(result)}`);
-  const offers = (remedy: string): boolean =>
-    problems.some(
-      ({ code, remedies }) =>
-        (code === "which-columns" && remedy.startsWith("column=")) ||
-        remedies.some(({ parameter, value, input }) =>
-          input ? remedy.startsWith(`${parameter}=${value}`) : remedy === `${parameter}=${value}`,
-        ),
-    );
+  const offers = (remedy: string): string | undefined =>
+    problems.flatMap(({ code, remedies }) => {
+      if (code === "which-columns" && remedy.startsWith("column=")) return remedy;
+      return remedies.flatMap(({ parameter, value, input }) => {
+        const offered = `${parameter}=${value}`;
+        if (input) return remedy.startsWith(offered) ? remedy : [];
+        return remedy === withoutDigest(offered) ? offered : [];
+      });
+    })[0];
   return { ...result, isStopped: problems.length > 0, offers };
 }
 

@@ -86,7 +86,7 @@ const cases: Record<string, readonly Case[]> = {
   "a second column that may have the units is a question": [
     ["receive", note, "2:rival 3:rival 4:numbers needs quantity"],
     ["receive", note, 106, "column=quantity=Ship Qty"],
-    ["receive", note, 106, "answer=quantity=Ship Qty"],
+    ["receive", "SKU,Qty,Zorp / A,2,18KTR", 102],
     ["receive", note, 106, "column=ignore=Quantity", "column=ignore=4"],
     ["receive", "SKU,Qty,Zorp / A,2,6 pcs", "3:numbers"],
     ["receive", `SKU,Qty,Zorp / ${"A,1,1 / ".repeat(600)}A,1,`, "3:numbers"],
@@ -138,7 +138,7 @@ test("the question shows every column of a carrier's table, and its answers ship
       { number: 2, heading: "Consignment Number", cells: [`${"7".repeat(9)}X${"y".repeat(30)}`] },
       { number: 3, heading: "Status", cells: ["sent"], field: "status" },
     ],
-    fields: ["order", "tracking", "location", "parts", "line", "quantity"],
+    fields: ["order", "tracking", "location", "parts", "line", "quantity", "status"],
     missing: ["order", "tracking"],
   });
   assert.equal((await send("track", file, "column=order=Reference", "column=tracking=2")).shipped, 1);
@@ -177,4 +177,33 @@ test("under drawn headings, a count gives the true units at once or after one ro
     }
     assert.equal((await ok("GET /stocks/Mug")).quantity, units, replay);
   }
+});
+
+test("a column of numeric skus is offered as the sku, and one flag settles many columns of integers", async (t) => {
+  const { add, send } = await openShop(t);
+  await add("Ring", { sku: "7104", quantity: 5 });
+  for (const [job, heading] of [
+    ["count", "quantity"],
+    ["edit", "price"],
+  ] as const)
+    assert.partialDeepStrictEqual((await send(job, `cod,name,${heading} / 7104,Ring,3`)).problems, [
+      { facts: { columns: [{ heading: "cod", doubt: "skus", mayBe: "sku" }] } },
+    ]);
+  const file = "sku,quantity,a,b,c,d / A,3,11,12,13,14";
+  assert.match(
+    JSON.stringify((await send("count", file)).problems),
+    /none of these 4 columns is the quantity, --column quantity=\\"quantity/,
+  );
+  assert.equal((await send("count", file, "column=quantity=quantity")).preview[0]?.after, 3);
+});
+
+test("without headings, the advice names columns by number, and a first cell names its column too", async (t) => {
+  const { send } = await openShop(t);
+  assert.match(JSON.stringify((await send("count", "A,12")).problems), /--column quantity=NUMBER/);
+  const named = ["answer=headings=none", "column=sku=A"];
+  assert.equal((await send("count", "A,12", ...named, "column=quantity=12")).preview[0]?.after, 12);
+  assert.match(
+    JSON.stringify((await send("count", "A,12", ...named, "column=quantity=B")).problems),
+    /a number from 1 to 2/,
+  );
 });

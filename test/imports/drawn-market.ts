@@ -41,6 +41,7 @@ export interface Item {
   readonly product?: string;
   priceMinor: number;
   onHand: number;
+  readonly hidden?: true;
 }
 
 /** An order for some units of one item, which are on the shelf until its parcel leaves. */
@@ -96,13 +97,17 @@ export async function openMarket(shop: Shop, dice: Dice, hasNumericSkus: boolean
 
 /** Asserts that the market has the items and parcels of `books`, and no further item. */
 export async function assertMarket({ ok }: Shop, books: Books, context = ""): Promise<void> {
-  const listed: (Item & { quantity: number })[] = await ok("GET /stocks?limit=1000");
+  const lists = await Promise.all(
+    ["", "&retired=true"].map((filter) => ok(`GET /stocks?limit=1000${filter}`)),
+  );
+  const listed: (Item & { id: number; quantity: number })[] = lists.flat().sort((a, b) => a.id - b.id);
   // The test market begins with items of its own, which no file names.
   const drawn = listed.slice(listed.findIndex(({ name }) => name === books.items[0]?.name));
-  const items = drawn.map(({ name, sku, priceMinor, onHand, quantity, product }, i) => ({
+  const items = drawn.map(({ name, sku, priceMinor, onHand, quantity, product, hidden }, i) => ({
     ...{ sku: sku ?? "", priceMinor, onHand: onHand ?? quantity },
     name: books.items[i]?.name === "" ? "" : name,
     size: books.items[i]?.size ?? "",
+    ...(hidden && { hidden }),
     ...(books.items[i]?.product && { product }),
   }));
   const orders = books.orders.map(async (order) => {

@@ -1,33 +1,12 @@
-/**
- * Draws situations in which a file that looks ordinary would do harm. A mishap may first change the market, and records
- * that in `books`.
- */
+/** Lists all mishaps. */
 import { buildWorkbook, sheetXml } from "../../src/imports/read/xlsx/workbook.test-support.ts";
-import type { Dice } from "../intent/table-spellings.ts";
 import { Author } from "./author.ts";
 import { overHttp } from "./callers.ts";
-import { type Attempt, attemptWith, drawFile } from "./drawn-file.ts";
-import { type Books, download, type Item, type Order, type Shop } from "./drawn-market.ts";
-
-type Mishap = (shop: Shop, dice: Dice, books: Books) => Promise<Attempt>;
-
-const formatPrice = (minor: number): string => (minor / 100).toFixed(2);
-
-function edited(books: Books, { name }: Item, values: Partial<Item>): Books {
-  return { ...books, items: books.items.map((one) => (one.name === name ? { ...one, ...values } : one)) };
-}
-
-async function addItem(
-  shop: Shop,
-  books: Books,
-  name: string,
-  fields: { sku?: string; location?: string } = {},
-) {
-  const item = { name: `${name} ${books.tag}`, sku: fields.sku ?? "", size: "", priceMinor: 900, onHand: 9 };
-  await shop.ok("POST /stocks", { name: item.name, priceMinor: 900, quantity: 9, ...fields });
-  books.items.push(item);
-  return item;
-}
+import { attemptWith, drawFile } from "./drawn-file.ts";
+import { download, type Item, type Order } from "./drawn-market.ts";
+import { countsAmidMovements } from "./drawn-movements.ts";
+import { doubtfulRows } from "./drawn-rows.ts";
+import { addItem, edited, formatPrice, type Mishap } from "./mishap.ts";
 
 /** A colleague changes an item between the preview and the import, which must then change nothing. */
 const withColleague =
@@ -180,6 +159,8 @@ export const mishaps: Readonly<Record<string, Mishap>> = {
     item.onHand -= order.quantity;
     return attemptWith(dice, "count", [headings, row], books, ["answer=moved=skip"]);
   },
+  ...doubtfulRows,
+  ...countsAmidMovements,
   // These come last, because they leave the market with several locations.
   "a delivery note that went to a second location is received again": async (shop, dice, books) => {
     await shop.ok("POST /locations", { name: "south" });

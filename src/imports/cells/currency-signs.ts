@@ -37,10 +37,15 @@ THB บาท, TRY TL, TWD 元, UAH грн, VND đ`);
 export const dottedAbbreviation = /^(?:Rs|S?Fr|kr|Ft|Rp|[KTU]sh|[BG]s|[BS]\/|Afl|Cg|Nu|руб|грн|रू|රු|.+\..)$/i;
 
 /** The codes of the currencies that a sign, code or word may stand for. It omits the local signs. */
-export const currenciesForSymbol = (symbol: string): readonly string[] =>
-  /^[A-Z]{3}$/.test(symbol) && isCurrency(symbol)
-    ? [symbol]
-    : (formatSigns.get(symbol) ?? signs.get(symbol.toLowerCase()) ?? []);
+export function currenciesForSymbol(symbol: string): readonly string[] {
+  const code = symbol.toUpperCase();
+  if (/^[A-Z]{3}$/.test(code) && isCurrency(code) && (code === symbol || !ordinaryWordPattern.test(code)))
+    return [code];
+  return formatSigns.get(symbol) ?? signs.get(symbol.toLowerCase()) ?? [];
+}
+
+/** Currency codes that are also words, as in "price per cup". They mean a currency only if written in capitals. */
+export const ordinaryWordPattern = /^(?:ALL|CUP|GEL|KGS|MOP|PEN|STD|TOP)$/;
 
 export const isCurrencySymbol = (text: string): boolean =>
   /^\p{Sc}$/u.test(text) || localCurrencySigns.has(text) || currenciesForSymbol(text).length > 0;

@@ -83,6 +83,8 @@ test("a typed price with one reading is accepted", async () => {
     ["CHF", "Fr. 12.–", 1_200],
     ["EUR", "12,- €", 1_200],
     ["EUR", "12€50", 1_250],
+    ["EUR", "35 Eur", 3_500],
+    ["USD", "usd 35", 3_500],
     ["USD", "$.99", 99],
   ] as const)
     assert.equal(await readPrices(currency, cell), `${minor}`, cell);

@@ -35,7 +35,7 @@ export type AddRowWarning = (warning: Finding) => void;
 const listedLinesMax = 10;
 
 /** The lines that share a finding. It keeps only the first few. */
-export class LineList {
+class LineList {
   readonly first: number[] = [];
   #count = 0;
   #last = 0;

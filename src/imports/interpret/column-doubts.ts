@@ -14,8 +14,8 @@ import { confirmDoubts, type Doubt, isSettled, rivalDoubts } from "../map/mappin
 import { dataRecords } from "../read/data-records.ts";
 import type { ColumnField } from "./columns/item-fields.ts";
 import {
+  exportRecordHeadings,
   inferQuantityMeaning,
-  onHandAtExportHeading,
   readOnlyStockHeadings,
 } from "./columns/quantity-meaning.ts";
 import {
@@ -32,6 +32,7 @@ import {
   saysPacks,
 } from "./columns/stock-headings.ts";
 import { unclearNumberColumns } from "./header-problem.ts";
+import { hasTypedOptions, parseTyped } from "./shops/option-columns.ts";
 import {
   type ItemFileOptions,
   type ItemTable,
@@ -56,7 +57,9 @@ function unmappedIndexes(header: TableHeader): number[] {
   const read = new Set(
     [...mapping.byField.values(), quantityColumnIndexes(header), parentIndex, productIdIndex].flat(),
   );
-  return [...headings.keys()].filter((i) => !read.has(i) && headings[i] !== onHandAtExportHeading);
+  return [...headings.keys()].filter(
+    (i) => !read.has(i) && !exportRecordHeadings.includes(headings[i] ?? ""),
+  );
 }
 
 /** The columns of an export are known, also those that are not read. */
@@ -83,12 +86,14 @@ export async function findColumnDoubts(table: ItemTable, options: ItemFileOption
     ...rivalDoubts(mapping).filter(({ field }) => field !== "quantity" || !isStockJob),
     ...priceDoubts(header),
     ...(changesOnlyStock(job) ? unitDoubts(header) : []),
-    ...(isStockJob && !job.answers.has("quantity") ? quantityDoubts(header, options) : []),
+    ...(isStockJob ? quantityDoubts(header, options) : []),
     ...unclearNumberColumns(header, currency).map((one): ItemDoubt => ({ ...one, reason: "heading" })),
-    ...(isExport(header) ? [] : [...cellDoubts(header), ...locationDoubts(header, options)]),
+    ...(isExport(header)
+      ? []
+      : [...cellDoubts(header), ...typedOptionDoubts(header), ...locationDoubts(header, options)]),
     ...(isExport(header) || changesOnlyStock(job) ? [] : productDoubts(header)),
   ];
-  return [...(await confirmDoubts(table, mapping, possible)), ...(await skuDoubts(table, options))];
+  return await withSkuDoubts(await confirmDoubts(table, mapping, possible), table, options);
 }
 
 /** A filled `Sale price` may hold discounts, so it must not win merely because `Regular price` is empty. */
@@ -135,8 +140,10 @@ function quantityDoubts(header: TableHeader, { job }: ItemFileOptions): ItemDoub
     if (isQuantity)
       return { index, field: "quantity", reason: "rival", when: meansOtherUnits ? [] : [differs] };
     if (isKnownHeading(heading, header) || isExport(header)) return [];
-    const isInteger = (cells: Cells): boolean =>
-      /^-?\d[\d.,' ]{0,8}(?: ?\p{L}+\.?)?$/u.test(textAt(cells, index));
+    const isInteger = (cells: Cells): boolean => {
+      const [, unit] = /^-?\d[\d.,' ]{0,8}(\p{L}*)\.?$/u.exec(textAt(cells, index)) ?? [];
+      return unit !== undefined && (isSingleUnit(unit) || saysPacks(unit));
+    };
     // Under `Amount`, which may mean units or money, `24.00` is money too.
     const fraction = isLineAmountHeading(heading) ? /\d[.,]\d\d?$/ : /\d[.,](?:[1-9]\d?|0[1-9])$/;
     const isFraction = (cells: Cells): boolean => fraction.test(textAt(cells, index));
@@ -173,6 +180,17 @@ function cellDoubts({ columns, headings }: TableHeader): ItemDoubt[] {
   });
 }
 
+/** A row whose options are not read would be taken for the item of its name. */
+const typedOptionDoubts = ({ mapping, columns, headings }: TableHeader): ItemDoubt[] =>
+  (columns.has("product") ? [] : (mapping.byField.get("options") ?? []))
+    .filter((index) => hasTypedOptions(headings[index] ?? ""))
+    .map((index) => ({
+      index,
+      field: "options",
+      reason: "cells",
+      when: [(cells) => !!cells[index] && parseTyped(cells[index]).length === 0],
+    }));
+
 /** In a market without locations, the column `Location` may name its first ones, or shelves. */
 export function firstLocationsDoubt({ columns, shop }: TableHeader, options: ItemFileOptions): ItemDoubt[] {
   const index = columns.get("location");
@@ -204,17 +222,24 @@ function locationDoubts(header: TableHeader, options: ItemFileOptions): ItemDoub
   });
 }
 
-/** Finds the columns that have one of the market's skus in a row whose own sku is missing or unknown. */
-async function skuDoubts(table: ItemTable, { job, itemsWithSkus }: ItemFileOptions): Promise<ItemDoubt[]> {
+/**
+ * Adds the columns that have one of the market's skus in a row whose own sku is missing or unknown. That doubt replaces
+ * any other about the column.
+ */
+export async function withSkuDoubts(
+  doubts: ItemDoubt[],
+  table: ItemTable,
+  { job, itemsWithSkus }: ItemFileOptions,
+): Promise<ItemDoubt[]> {
   const { header } = table;
   // An edit would add an item whose name is the sku of another.
   const texts = job.kind === "edit" && !isExport(header) ? (["name", "description"] as const) : [];
   const searched = [...unknownIndexes(header), ...texts.flatMap((field) => header.columns.get(field) ?? [])]
     .filter((index) => !isSettled(header.mapping.named, { index, field: "sku" }))
     .slice(0, searchedColumnsMax);
-  if (itemsWithSkus === undefined || searched.length === 0 || job.answers.get("skus") === "none") return [];
+  if (itemsWithSkus === undefined || searched.length === 0) return doubts;
   const [skuIndex = -1, nameIndex = -1] = [header.columns.get("sku"), header.columns.get("name")];
-  const found = new Set<number>();
+  const [found, doubted] = [new Set<number>(), new Set(doubts.map(({ index }) => index))];
   const search = async (rows: readonly Cells[]): Promise<void> => {
     const namesBySku = async (some: readonly Cells[], indexes: readonly number[]) => {
       const cells = new Set(some.flatMap((row) => indexes.map((i) => textAt(row, i))));
@@ -227,8 +252,9 @@ async function skuDoubts(table: ItemTable, { job, itemsWithSkus }: ItemFileOptio
     for (const row of unmatched)
       for (const index of searched) {
         const name = others.get(textAt(row, index));
-        // A row that has this item's name finds the item anyway.
-        if (name !== undefined && foldName(name) !== foldName(textAt(row, nameIndex))) found.add(index);
+        if (name === undefined) continue;
+        // A row that has this item's name finds the item anyway, so it raises no doubt by itself.
+        if (doubted.has(index) || foldName(name) !== foldName(textAt(row, nameIndex))) found.add(index);
       }
   };
   const batch: Cells[] = [];
@@ -238,5 +264,6 @@ async function skuDoubts(table: ItemTable, { job, itemsWithSkus }: ItemFileOptio
     if (--rowsLeft === 0) break;
   }
   await search(batch);
-  return [...found].map((index) => ({ index, field: "sku", reason: "skus" }));
+  const aboutSkus = Array.from(found, (index): ItemDoubt => ({ index, field: "sku", reason: "skus" }));
+  return [...doubts.filter(({ index }) => !found.has(index)), ...aboutSkus];
 }

@@ -37,9 +37,7 @@ export async function* readRows(
   const checkTotal =
     changesOnlyStock(job) && !header.shop ? createTotalsCheck(header, addsToStock(job)) : undefined;
   const readDetails =
-    job.kind === "edit" || isOwnExport(header)
-      ? undefined
-      : createStockDetailsReader(header, options.location);
+    job.kind === "edit" || isOwnExport(header) ? undefined : createStockDetailsReader(header, options);
   const sums = { priceMinor: 0, quantity: 0 };
 
   function readRecord(record: TableRecord): FileRow | undefined {

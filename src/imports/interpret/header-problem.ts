@@ -5,16 +5,13 @@
 
 import { isCurrency } from "../../market/definition/currency.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { mayMeanCurrency } from "../cells/currency-signs.ts";
+import { mayMeanCurrency, ordinaryWordPattern } from "../cells/currency-signs.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
 import { jobRemedy, without } from "../findings/remedies.ts";
 import { remarkPattern } from "../map/heading-key.ts";
 import { columnRemedy, findFieldByName, type ItemField, numberFields } from "./columns/item-fields.ts";
 import { saysCounted } from "./columns/stock-headings.ts";
 import { type ItemFileOptions, isOwnExport, type TableHeader } from "./table-header.ts";
-
-/** Currency codes that are also words, as in "price per cup". They mean a currency only if written in capitals. */
-const ordinaryWordPattern = /^(?:ALL|CUP|GEL|KGS|MOP|PEN|STD|TOP)$/;
 
 const isPrice = (field: ItemField): boolean => field === "price" || field === "priceMinor";
 

@@ -14,7 +14,13 @@ import { headingsQuestion } from "../map/heading-search.ts";
 import { confirmDoubts } from "../map/mapping.ts";
 import { type FoundTable, findTable } from "../read/found-table.ts";
 import { hiddenColumnsQuestion, hiddenRowsQuestion, hiddenSheetQuestion } from "../read/hidden-parts.ts";
-import { findColumnDoubts, firstLocationsDoubt, type ItemDoubt, optionDoubts } from "./column-doubts.ts";
+import {
+  findColumnDoubts,
+  firstLocationsDoubt,
+  type ItemDoubt,
+  optionDoubts,
+  withSkuDoubts,
+} from "./column-doubts.ts";
 import { type ItemField, numberFields } from "./columns/item-fields.ts";
 import type { QuantityMeaning } from "./columns/quantity-meaning.ts";
 import { type FileRow, readRows } from "./file-rows.ts";
@@ -119,9 +125,13 @@ export async function openItemFile(
 }
 
 /** Asks about the columns that may tell variants apart. Call it if the plan `reliesOnNames`. */
-export async function optionColumnsQuestion({ table }: ItemFile): Promise<Finding | undefined> {
+export async function optionColumnsQuestion(
+  { table }: ItemFile,
+  options: ItemFileOptions,
+): Promise<Finding | undefined> {
   const doubts = await confirmDoubts(table, table.header.mapping, optionDoubts(table.header));
-  return columnQuestion(table, await describe(table, doubts));
+  if (doubts.length === 0) return undefined;
+  return columnQuestion(table, await describe(table, await withSkuDoubts(doubts, table, options)));
 }
 
 /** Asks for the column of names, if one may be among the ignored ones. Call it if no row has an item. */

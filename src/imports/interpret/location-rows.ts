@@ -15,6 +15,7 @@ const notCarryingMax = 2_000;
 const mayDiffer: ReadonlySet<string> = new Set([
   ...["stocks", "locationsNotCarryingItem", "name", "line", "unreadableCell", "bin", "binLocation"],
   ...["labels", "unitOfMeasure", "optionColumnsIdentity", "optionsOfNamelessRow", "possibleFormerName"],
+  "restriction",
 ]);
 /** What a finding calls a field, if not by its name. */
 const fieldWords: Readonly<Record<string, string>> = {

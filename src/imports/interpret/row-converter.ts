@@ -56,7 +56,6 @@ export interface RowConverter {
   convert(record: TableRecord, warn: AddRowWarning): RowCells | string | Finding;
 }
 
-const unreadOptionsWarning = finding.unreadColumn`The options are not read, because they are not like "XL" or "size=42; color=red".`;
 const htmlTagPattern = /<\/(?:p|div|span|li|ul|b|i|a|strong|em|h\d|td)>|<(?:p|br ?\/?)>/i;
 const plainText = (html: string): string => htmlToPlainText(html.slice(0, scannedCharactersMax));
 const comparableName = (name: string): string =>
@@ -108,7 +107,7 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
     }
     if (hasStatus && saysYesPattern.test(cells.retired ?? "")) cells.hidden = "yes";
     if (hasStatus && saysNoPattern.test(cells.retired ?? "")) cells.published = "yes";
-    // Only a shop's export publishes a draft. A supplier's `Active` does not say what this shop wants to show.
+    // A supplier's `Active` publishes no draft, because it does not say what this shop wants to show.
     applyRestrictions(record, restrictions, row, format !== undefined);
     return row;
   }
@@ -135,9 +134,7 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
       ? appendCodeToName(toSingleLine(name), sku, warn)
       : shortenWithWarning(name, "name", warn);
     const identity = isShared ? { nameWithoutSku: shortenText(toSingleLine(name)) } : {};
-    const areUnreadable = hasVariantColumns && options.length === 0 && row.cell(...layout.typed) !== "";
-    if (areUnreadable) warn(unreadOptionsWarning);
-    if (areUnreadable || !hasVariantColumns) return identity;
+    if (!hasVariantColumns) return identity;
     const optionColumnsIdentity = buildOptionColumnsIdentity(name, options, row.cell("Handle"));
     return { ...identity, optionColumnsIdentity };
   }

@@ -6,12 +6,12 @@ import { cellText } from "../cells/cell-text.ts";
 import { readInteger } from "../cells/numbers.ts";
 import { totalWordPattern } from "../cells/total-words.ts";
 import { type Finding, finding } from "../findings/finding.ts";
-import { nameKey } from "./columns/exported-item.ts";
+import { momentReader, nameKey } from "./columns/exported-item.ts";
 import type { ItemFileRow, RowStock } from "./columns/item-row.ts";
-import { onHandAtExportHeading } from "./columns/quantity-meaning.ts";
+import { exportRecordHeadings } from "./columns/quantity-meaning.ts";
 import { textCharactersMax } from "./columns/read-item-row.ts";
 import { isCodeHeading, isSingleUnit, saysPacks } from "./columns/stock-headings.ts";
-import { isExport, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
+import { type ItemFileOptions, isExport, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
 
 type Cells = readonly string[];
 type DetailsReader = (cells: Cells, row: ItemFileRow) => Partial<ItemFileRow>;
@@ -27,7 +27,10 @@ export function itemText(cells: Cells, { columns }: TableHeader): string {
 }
 
 /** `location` is that of the rows that name none. */
-export function createStockDetailsReader(header: TableHeader, location: string | undefined): DetailsReader {
+export function createStockDetailsReader(
+  header: TableHeader,
+  { location, market = "" }: ItemFileOptions,
+): DetailsReader {
   const { readableHeadings: headings, columns, mapping, vocabulary, shop } = header;
   const binIndexes = (mapping.byField.get("bin") ?? []).slice(0, columnsMax);
   // An export states the stock in the units in which it is sold.
@@ -41,18 +44,23 @@ export function createStockDetailsReader(header: TableHeader, location: string |
   // The titles in a shop's export name products, and not their variants.
   const keyIndexes = [columns.get("sku") ?? [], columns.get("name") ?? []].flat();
   const labelIndexes = shop ? [] : [...new Set([...keyIndexes, ...others])];
-  const onHandIndex = header.headings.indexOf(onHandAtExportHeading);
+  const recordIndexes = exportRecordHeadings.map((heading) => header.headings.indexOf(heading));
+  const readMoment = momentReader(market);
   return (cells, { stocks }) => {
     const text = (i = -1): string => cellText((cells[i] ?? "").slice(0, textCharactersMax));
     const bin = foldName(binIndexes.map(text).join(" ")).trim();
     const binLocation = text(columns.get("location")) || location;
     // `unitsQuestion` asks about packs.
     const unitOfMeasure = unitIndexes.map(text).find((one) => !isSingleUnit(one) && !saysPacks(one));
-    const onHandAtExport = onHandIndex < 0 ? undefined : readInteger(text(onHandIndex));
-    const withOnHand = (one: RowStock): RowStock =>
-      nameKey(one.location) === nameKey(binLocation ?? defaultLocation) ? { ...one, onHandAtExport } : one;
+    const [onHand, moment] = recordIndexes.map((i) => (i < 0 ? "" : text(i)));
+    const atExport = {
+      onHand: onHand ? readInteger(onHand) : undefined,
+      position: moment ? readMoment(moment) : undefined,
+    };
+    const withRecord = (one: RowStock): RowStock =>
+      nameKey(one.location) === nameKey(binLocation ?? defaultLocation) ? { ...one, atExport } : one;
     return {
-      ...(stocks && onHandAtExport !== undefined && { stocks: stocks.map(withOnHand) }),
+      ...(stocks && (onHand || moment) && { stocks: stocks.map(withRecord) }),
       ...(bin !== "" && { bin, ...(binLocation && { binLocation }) }),
       ...(unitOfMeasure && { unitOfMeasure }),
       labels: labelIndexes

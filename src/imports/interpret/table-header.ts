@@ -4,7 +4,7 @@ import type { ItemRow } from "../../market/tables/rows.ts";
 import type { DecimalMark } from "../cells/numbers.ts";
 import { Finding } from "../findings/finding.ts";
 import { addsToStock, changesOnlyStock, type Job } from "../findings/job.ts";
-import { findHeadingIndexes, findNamedColumns, type NamedColumns } from "../map/column-answers.ts";
+import { findNamedColumns, type NamedColumns } from "../map/column-answers.ts";
 import { headingKey, normalizeHeading } from "../map/heading-key.ts";
 import { findHeadings, type Headings } from "../map/heading-search.ts";
 import { type Mapping, mapColumns, type Vocabulary } from "../map/mapping.ts";
@@ -12,9 +12,9 @@ import type { FoundTable, TableKind, TableOptions } from "../read/found-table.ts
 import { nameKey } from "./columns/exported-item.ts";
 import type { ColumnField, ItemField, UserColumnMapping } from "./columns/item-fields.ts";
 import {
+  exportRecordHeadings,
   hasHeadingsOfOwnExport,
   inferQuantityMeaning,
-  onHandAtExportHeading,
   type QuantityMeaning,
 } from "./columns/quantity-meaning.ts";
 import { findRestrictions, type RestrictionColumn } from "./columns/restrictions.ts";
@@ -24,6 +24,8 @@ import { columnFinder, recognizeShop, type ShopHeader } from "./shops/shop-heade
 
 /** What the request and the market say about how a file of items is read. */
 export interface ItemFileOptions extends TableOptions {
+  /** The id that marks this market's own exports. */
+  readonly market?: string;
   /** The market's currency. */
   readonly currency: string;
   /** The columns that the user has chosen. The others are detected from the headings. */
@@ -69,7 +71,7 @@ export interface TableHeader extends Headings {
 export type ItemTable = FoundTable<TableHeader>;
 
 /** Staff do not edit these columns, so they may hide them. */
-export const internalHeadings = ["as exported", onHandAtExportHeading];
+export const internalHeadings = ["as exported", ...exportRecordHeadings];
 
 export const itemTableKind = (options: ItemFileOptions): TableKind<TableHeader> => ({
   findHeader(start, isSheet) {
@@ -95,14 +97,7 @@ export function mapItemColumns(
   const answers = new Map(
     [...userColumnMapping].filter(([field]) => field === "ignore" || vocabulary.fields.all.includes(field)),
   );
-  // The answer `quantity=Shipped` names a column too. `@` stands for the columns of single locations.
-  const answered = job.answers.get("quantity");
-  if (answered && answered !== "@" && !answers.has("quantity")) {
-    // Naming the column that a shop's format reads would lose the format's formula.
-    const [ofShop = -1] = presetOf(recognizeShop(row.headings)).get("quantity") ?? [];
-    if (ofShop !== findHeadingIndexes(answered, row.headings)[0]) answers.set("quantity", [answered]);
-  }
-  const named = findNamedColumns(answers, row.headings, vocabulary.fields);
+  const named = findNamedColumns(answers, row.firstRow, vocabulary.fields);
   if (named instanceof Finding) return row.isKnown ? named.at(row.line) : named;
   const headings = row.headings.map((heading, i) => (named.ignored.has(i) ? "" : heading));
   const shop = findShop(headings, named, job);
@@ -198,7 +193,7 @@ export const mappedIndexes = (header: TableHeader): number[] => [
   ...(["bin", "options"] as const).flatMap((field) => header.mapping.byField.get(field) ?? []),
   ...header.restrictions.flatMap(({ sets, columnIndex }) => (sets.length > 0 ? columnIndex : [])),
   header.parentIndex ?? -1,
-  header.headings.indexOf(onHandAtExportHeading),
+  ...exportRecordHeadings.map((heading) => header.headings.indexOf(heading)),
 ];
 
 /** Returns a function that tells what the quantities at a location mean. */

@@ -86,17 +86,17 @@ function findColumn(name: string, column: string, headings: readonly string[]): 
   const flag = answerRemedy(name, column.slice(0, headingCharactersMax)).message;
   const answer = byInterface(flag, quoteCellText(column));
   if (first === undefined)
-    return finding.missingColumn`${answer} names no column of the file. Choose one of ${{ headings }}.${unworded(answerRemedy(name))}`;
+    return finding.missingColumn`${answer} names no column of the file. Choose one of ${{ headings }}, or a number from 1 to ${headings.length}.${unworded(answerRemedy(name))}`;
   if (second === undefined) return first;
   return finding.missingColumn`${answer} names several columns. Choose with ${answerRemedy(name, first + 1)} or ${answerRemedy(name, second + 1)}.`;
 }
 
 /**
  * Proposes an answer for the field with this `name`, or for "ignore". `column` is a heading or a number, or "" to read
- * no column. Without `column`, the user chooses one.
+ * no column. Without `column`, the user chooses one: by its number, unless the table `hasHeadings`.
  */
-export function answerRemedy(name: string, column?: string | number): Phrase {
-  const flag = `--column ${name}=${JSON.stringify(column ?? "HEADING")}`;
+export function answerRemedy(name: string, column?: string | number, hasHeadings = true): Phrase {
+  const flag = `--column ${name}=${JSON.stringify(column) ?? (hasHeadings ? '"HEADING"' : "NUMBER")}`;
   const control = { parameter: "column", value: `${name}=${column ?? ""}`, label: labelOf(name, column) };
   return remedy(flag, column === undefined ? { ...control, input: "heading" } : control);
 }

@@ -7,6 +7,7 @@ import { dataRecords } from "../read/data-records.ts";
 import type { FoundTable } from "../read/found-table.ts";
 import { answerRemedy, columnReference } from "./column-answers.ts";
 import { headingCharactersMax } from "./heading-key.ts";
+import type { Headings } from "./heading-search.ts";
 import { type Doubt, doubtReasons, type Mapping, type Vocabulary } from "./mapping.ts";
 
 export interface ShownColumn {
@@ -70,21 +71,36 @@ export async function describeColumns<Field extends string>(
 }
 
 /** Returns `undefined` if nothing is missing or doubted. */
-export function columnQuestion({ header }: FoundTable, facts: ColumnTable): Finding | undefined {
+export function columnQuestion({ header }: FoundTable<Headings>, facts: ColumnTable): Finding | undefined {
   const doubted = facts.columns.filter(({ doubt }) => doubt);
   if (doubted.length + facts.missing.length === 0) return undefined;
-  const aboutDoubt = ({ number, heading, doubt = "rival", mayBe = "" }: ShownColumn): Phrase => {
-    const column = columnReference(number - 1, header.headings);
-    return phrase` Column ${number}, ${quoteCellText(heading)}, ${doubtReasons[doubt]}. If it is the ${mayBe}, use ${answerRemedy(mayBe, column)}, and otherwise ${answerRemedy("ignore", column)}.`;
+  const referenceOf = ({ number }: ShownColumn) => columnReference(number - 1, header.headings);
+  const aboutDoubt = (column: ShownColumn): Phrase => {
+    const { number, heading, doubt = "rival", mayBe = "" } = column;
+    return phrase` Column ${number}, ${quoteCellText(heading)}, ${doubtReasons[doubt]}. If it is the ${mayBe}, use ${answerRemedy(mayBe, referenceOf(column))}, and otherwise ${answerRemedy("ignore", referenceOf(column))}.`;
   };
+  // Naming a field's column, or none, settles all doubts about that field.
+  const aboutSeveral = Array.from(Map.groupBy(doubted, ({ mayBe = "" }) => mayBe)).flatMap(
+    ([name, columns]) => {
+      const [read, second] = facts.columns.filter(({ field }) => field?.split(" ")[0] === name);
+      const isOpen = columns.some(({ doubt }) => doubt === "rival") || facts.missing.includes(name);
+      if (columns.length < 2 || isOpen || second || (read && read.field !== name)) return [];
+      return phrase` If none of these ${columns.length} columns is the ${name}, ${answerRemedy(name, read ? referenceOf(read) : "")} says so at once.`;
+    },
+  );
+  const choose = (name: string): Phrase => answerRemedy(name, undefined, header.isKnown);
   const aboutMissing = facts.missing
     .filter((name) => !doubted.some(({ mayBe, doubt }) => mayBe === name && doubt !== "numbers"))
     .map((name) =>
       name === "sku"
-        ? phrase` No column is known to name the items: use ${answerRemedy("sku")} or ${answerRemedy("name")}.`
-        : phrase` No column is known to have the ${name}: use ${answerRemedy(name)}.`,
+        ? phrase` No column is known to name the items: use ${choose("sku")} or ${choose("name")}.`
+        : phrase` No column is known to have the ${name}: use ${choose(name)}.`,
     );
-  const sentences = [...aboutMissing, ...doubted.slice(0, shown.doubtsWorded).map(aboutDoubt)];
+  const sentences = [
+    ...aboutMissing,
+    ...doubted.slice(0, shown.doubtsWorded).map(aboutDoubt),
+    ...aboutSeveral,
+  ];
   const words = { ...sentences.reduce((all, one) => phrase`${all}${one}`), facts: { ...facts } };
   const question = finding.whichColumns`Say what the columns are.${words}`;
   return question.at(header.line).withHeadingsToChoose(header.headings);

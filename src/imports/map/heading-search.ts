@@ -11,6 +11,8 @@ import type { Vocabulary } from "./mapping.ts";
 export interface Headings extends HeadingRow {
   /** Whether the row was found by its known headings. Otherwise it may be the first row of data. */
   readonly isKnown: boolean;
+  /** The headings, or else the first row of data. The user can name a column by its cell in this row. */
+  readonly firstRow: readonly string[];
   /** The filled cells above the headings, such as `Delivery note 17`. */
   readonly titles: readonly string[];
   /** The first filled cell of each column, by index, as far as the first rows have one. */
@@ -30,7 +32,9 @@ export function findHeadings<Field extends string>(
   job: Job,
   recognizeShop?: (cells: readonly string[]) => object | undefined,
 ): Headings | Finding {
-  const namedHeadings = [...answers.values()].flat().filter((column) => !/^\d+$/.test(column));
+  const saysNone = job.answers.get("headings") === "none";
+  // Without headings, the user may name a column by its first cell.
+  const namedHeadings = [...answers.values()].flat().filter((column) => !saysNone && !/^\d+$/.test(column));
   const score = (cells: readonly string[]): number => {
     if (recognizeShop?.(cells)) return Number.POSITIVE_INFINITY;
     const filled = cells.filter(Boolean);
@@ -49,7 +53,7 @@ export function findHeadings<Field extends string>(
   if (row === undefined) return finding.unreadableFile`The file has no table.`;
   const isKnown =
     score(row.headings) >= knownScore || (row.headings.length === 1 && row.headings.some(meaningOf));
-  const hasNone = !isKnown && job.answers.get("headings") === "none";
+  const hasNone = !isKnown && saysNone;
   const line = hasNone ? 0 : row.line;
   const [titles, firstCells] = [[] as string[], new Map<number, string>()];
   for (const record of readRecords([start], row.separator)) {
@@ -60,7 +64,7 @@ export function findHeadings<Field extends string>(
       if (!firstCells.has(i) && trimCell(cell)) firstCells.set(i, cell);
   }
   const headings = hasNone ? row.headings.map(() => "") : row.headings;
-  return { ...row, headings, line, isKnown, titles, firstCells };
+  return { ...row, headings, firstRow: row.headings, line, isKnown, titles, firstCells };
 }
 
 /**

@@ -33,6 +33,7 @@ export const doubtReasons = {
   variants: "may tell variants apart, which a name alone does not",
   products: "may name the products of which the items are variants",
   heading: "has a heading that may mean cents, another currency or several units",
+  differs: "differs between two rows of one parcel, and may say that its label is void",
   cells: "has cells that do not fit its heading",
 } as const;
 

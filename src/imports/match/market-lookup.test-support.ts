@@ -5,4 +5,5 @@ export const lookupWithoutSources = (items: MarketLookup["items"]): MarketLookup
   items,
   sources: async () => [],
   sourcesWithAllVariants: async () => [],
+  async *itemEvents() {},
 });

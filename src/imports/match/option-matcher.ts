@@ -11,6 +11,7 @@
 import type { ItemRow } from "../../market/tables/rows.ts";
 import type { Pair } from "../cells/pair-list.ts";
 import { finding } from "../findings/finding.ts";
+import type { RowQuestions } from "../findings/row-questions.ts";
 import { type ItemFileRow, type OptionColumnsIdentity, optionsLabel } from "../interpret/columns/item-row.ts";
 import { appendCodeToName } from "../interpret/item-names.ts";
 import {
@@ -29,7 +30,6 @@ import {
   productNameOf,
   skuTakenProblem,
 } from "./row-match.ts";
-import type { RowQuestions } from "./row-questions.ts";
 
 interface Family {
   readonly items: ReadonlySet<ItemRow>;
@@ -75,7 +75,7 @@ export function createOptionMatcher(questions: RowQuestions): MatchBy<OptionColu
     const { nameWithoutOptions: name, options, source } = identity;
     if (identity.possibleProductRow) {
       const labels = { skip: "Skip it: it describes the variants", item: "It is an item of its own" };
-      const answer = questions.ask("product-row", given.line, labels, () => {
+      const answer = questions.ask("product-row", given, labels, () => {
         return finding.ambiguousItem`The row ${{ name }} has no options, and other rows have its variants. What is it?`;
       });
       if (answer !== "item") return answer ? "skipped" : "waits";
@@ -110,7 +110,7 @@ export function createOptionMatcher(questions: RowQuestions): MatchBy<OptionColu
     const namesake = item || given.product || hasFamily ? undefined : outsideFamily(name);
     if (namesake && !hasCode && !hasOtherSku(namesake, given)) {
       const labels = { same: "It is that item", other: "It is another variant" };
-      const answer = questions.ask("options", given.line, labels, () => {
+      const answer = questions.ask("options", given, labels, () => {
         return finding.ambiguousItem`The row has the options ${{ options: optionsLabel(options) }}, and those of the existing ${{ item: namesake.name }} are not known. Is the row about that item?`;
       });
       if (answer === undefined) return "waits";

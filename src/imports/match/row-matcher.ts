@@ -7,6 +7,7 @@ import type { ItemRow } from "../../market/tables/rows.ts";
 import { scientificNotationCodes } from "../cells/spoiled-codes.ts";
 import { Finding, finding, phrase, quoteCellText } from "../findings/finding.ts";
 import { changesOnlyStock, type Job } from "../findings/job.ts";
+import type { RowQuestions } from "../findings/row-questions.ts";
 import type { ExportedItem } from "../interpret/columns/exported-item.ts";
 import { type ItemFileRow, optionsLabel, variantName } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
@@ -23,7 +24,6 @@ import {
   skuTakenProblem,
   statedOptionsOf,
 } from "./row-match.ts";
-import type { RowQuestions } from "./row-questions.ts";
 import { createShopMatcher, type ShopMatcher } from "./shop-matcher.ts";
 
 interface RowMatcher extends Omit<ShopMatcher, "match"> {
@@ -78,7 +78,7 @@ export function createRowMatcher(
     foreignOptions.set(item.id, earlier);
     if (variant === undefined && isSameName(earlier, options)) return undefined;
     const labels = { sku: "The sku decides", ...(variant && !second && { options: "The options decide" }) };
-    const answer = questions.ask<string>("variant", row.line, labels, () => {
+    const answer = questions.ask<string>("variant", row, labels, () => {
       const end = variant
         ? phrase`mean ${{ otherItem: variant.name }}`
         : phrase`differ from its earlier row's ${{ earlier }}`;
@@ -109,7 +109,7 @@ export function createRowMatcher(
       return isUnknown && sku === undefined && !row.shopExportIdentity ? items.withSku(name) : undefined;
     const headings = [...named.keys()];
     const choices = Object.fromEntries(headings.map((heading) => [heading, heading]));
-    const answer = questions.ask("item", row.line, choices, () => {
+    const answer = questions.ask("item", row, choices, () => {
       const names = Array.from(named.values(), (item) => item?.name ?? "");
       const shown = names.map((one) => (one ? quoteCellText(one) : "an unknown one"));
       const cells = headings.map((heading, i) => `${shown[i]} under ${quoteCellText(heading)}`);

@@ -8,17 +8,17 @@
 
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { Finding, finding } from "../findings/finding.ts";
+import type { RowQuestions } from "../findings/row-questions.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow, ShopExportIdentity } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import { genericTableSystem, sourceKey } from "../interpret/item-source.ts";
 import { type CandidateItems, findBySku, type MatchBy } from "./candidate-items.ts";
 import { hasOtherSku, isSameName, type MatchOutcome, productNameOf, type RowMatch } from "./row-match.ts";
-import type { RowQuestions } from "./row-questions.ts";
 
 type Found = ItemRow | undefined | Finding | "waits";
 
-const otherNameWarning = finding.uncertainMatch`The row matches an existing item that has a different name. That item is updated, but not renamed.`;
+const otherNameWarning = finding.adjustedValue`The row has the shop's id of an item with another name. That item keeps its name.`;
 
 const hasNameOf = (item: ItemRow, { plainNames, namesWithId }: ShopExportIdentity): boolean =>
   [plainNames, namesWithId].some(
@@ -80,7 +80,7 @@ export function createShopMatcher(file: ItemFile, questions: RowQuestions): Shop
       if (item === undefined || (named && !alsoNamed)) return named;
       const other = { other: "It is from another shop" };
       const labels = possible.length > 1 ? other : { same: "It is that item, with a new title", ...other };
-      const answer = questions.ask<string>("ids", row.line, labels, () => {
+      const answer = questions.ask<string>("ids", row, labels, () => {
         return finding.ambiguousItem`The row has the id of ${{ item: item.name }}, but the title ${{ name: plainNames.name }}. Is it that item?`;
       });
       if (answer === undefined) return "waits";
@@ -119,7 +119,7 @@ export function createShopMatcher(file: ItemFile, questions: RowQuestions): Shop
       const isSecondProduct = suffix && !plainNames.name.toLowerCase().includes(suffix);
       if (!isSecondProduct || typeof item !== "object" || item instanceof Finding) return item;
       const labels = { same: "It is that item", other: "It is another product" };
-      const answer = questions.ask("handles", row.line, labels, () => {
+      const answer = questions.ask("handles", row, labels, () => {
         return finding.ambiguousItem`The row ${{ handle }} may be about ${{ item: item.name }}, or about another product with that title. Which is it?`;
       });
       if (answer === undefined) return "waits";
@@ -150,12 +150,16 @@ export function createShopMatcher(file: ItemFile, questions: RowQuestions): Shop
     const { source, plainNames, namesWithId } = identity;
     const warn = (warning: Finding): void => file.rowWarnings.add(row.line, warning);
     const product = row.product && shopNames.nameProduct(search, item, hasFormerSource);
-    const name = item?.name ?? (row.name && shopNames.nameNewItem(search, product));
     const usualNames = [plainNames, namesWithId, row.fallbackNames];
-    if (item && row.name && !usualNames.some((one) => isSameName(one?.name, name))) warn(otherNameWarning);
+    const hasOtherName = item && row.name && !usualNames.some((one) => isSameName(one?.name, item.name));
+    const isFoundById = hasFormerSource || items.withSource(source) === item;
+    if (hasOtherName && isFoundById) warn(otherNameWarning);
+    // A row that only its sku has matched keeps its own name, about which the plan asks.
+    const isDoubted = hasOtherName && !isFoundById && item.sku === row.sku && !hasNameOf(item, identity);
+    const name = isDoubted ? row.name : (item?.name ?? (row.name && shopNames.nameNewItem(search, product)));
     if (!item && name !== plainNames.name && name !== row.name)
       warn(finding.adjustedValue`Another item has this name, so a code is added to it.`);
-    if (row.isPool && name) poolNamesByHandle.set(source.handle, name);
+    if (row.isPool && name) poolNamesByHandle.set(source.handle, item?.name ?? name);
     const pool = row.usesPool && poolNamesByHandle.get(source.handle);
 
     // Shops let items share a sku, but a market does not.

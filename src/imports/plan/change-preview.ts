@@ -64,6 +64,8 @@ export class ChangePreview {
   readonly changes: { line: number; name: string; kind: ItemChange["kind"]; values: object }[] = [];
   /** The number of all changed values, including those that `largest` leaves out. */
   count = 0;
+  /** By item id, the row of each existing item that the file names. */
+  readonly rows = new Map<number, { readonly line: number; readonly name: string }>();
   #values: ChangedValue[] = [];
   #relativeChangeMin = -1;
   readonly #hashes = new HashSum();
@@ -72,7 +74,7 @@ export class ChangePreview {
    * Identifies all changes: each new item, each edited value before and after, and the units added to each stock. A
    * delivery adds the same units whatever the stock is. A count adds other units as soon as those on hand differ.
    */
-  get id(): string {
+  get digest(): string {
     return formatHash(this.#hashes.value()).slice(0, 16);
   }
 
@@ -83,6 +85,8 @@ export class ChangePreview {
   add(change: ItemChange): void {
     const { line, kind } = change;
     const { name } = change.item;
+    if (kind !== "added") this.rows.set(change.item.id, { line, name });
+    if (kind === "unchanged") return;
     if (this.changes.length < importLimits.listLengthMax)
       this.changes.push({ line, name, kind, values: newValues(change) });
     if (kind === "added") return void this.#identify(change.item, change.links);

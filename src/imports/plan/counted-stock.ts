@@ -11,6 +11,7 @@ import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
 import { askForLocation } from "../findings/remedies.ts";
 import type { ItemFileRow, RowStock } from "../interpret/columns/item-row.ts";
 import { isCountSheet } from "../interpret/columns/quantity-meaning.ts";
+import type { MarketLookup } from "../match/candidate-items.ts";
 import type { PlannedDeltas, StockDelta } from "./item-change.ts";
 import type { PlanContext } from "./plan-context.ts";
 import { describeStock } from "./stock-limits.ts";
@@ -58,19 +59,45 @@ export function countedDeltas(
   return deltas;
 }
 
+/** Looks up the history of a counted item, unless its row alone shows whether units have moved since the export. */
+export async function lookUpMovements(
+  row: ItemFileRow,
+  item: ItemRow,
+  market: MarketLookup,
+  { lastMovements }: PlanContext,
+): Promise<void> {
+  for (const { location, atExport } of row.stocks ?? []) {
+    const now = onHand(stockAt(item, location));
+    const { position, onHand: before = now } = atExport ?? {};
+    if (typeof position !== "number" || item.changed <= position || before !== now) continue;
+    for await (const event of market.itemEvents(position, item))
+      if (event.movedAt === location) lastMovements.set(`${item.id} ${location}`, event.position);
+  }
+}
+
 const movedWarning = finding.skippedRow`The count is skipped, because the stock has moved since the export.`;
 const movedLabels = {
   skip: "Leave these rows out: I will count them again",
   counted: "I counted them after they had moved",
 };
 
-/** Our count sheet records what was on hand. A count from before units left or arrived would undo that movement. */
-function isCurrent(count: Count, item: ItemRow, { questions, file }: PlanContext): boolean {
-  const { line, location, quantity, onHandAtExport: before } = count;
-  const now = onHand(stockAt(item, location));
-  if (before === undefined || before === now || quantity === now) return true;
-  const answer = questions.ask("moved", line, movedLabels, () => {
-    return finding.movedStock`${{ item: item.name }} had ${{ before }} units on hand at ${{ location }} when the sheet was exported, and has ${{ now }} now. Was it counted after that change?`;
+/** A count from before units left or arrived would undo that movement, also if several movements cancel out. */
+function isCurrent(count: Count, item: ItemRow, { questions, file, lastMovements }: PlanContext): boolean {
+  const { line, location, quantity, atExport } = count;
+  const stock = stockAt(item, location);
+  const now = onHand(stock);
+  if (atExport === undefined || quantity === now) return true;
+  const before = atExport.onHand ?? now;
+  const movedAt = lastMovements.get(`${item.id} ${location}`);
+  if (before === now && movedAt === undefined && atExport.position !== "unknown") return true;
+  const row = { line, name: item.name, state: [item.id, now, stock.supplied, movedAt] };
+  const answer = questions.ask("moved", row, movedLabels, () => {
+    const subject = phrase`${{ item: item.name }} at ${{ location }}`;
+    if (before !== now)
+      return finding.movedStock`${subject} had ${{ before }} units on hand when the sheet was exported, and has ${{ now }} now. Was it counted after that change?`;
+    return movedAt === undefined
+      ? finding.movedStock`The sheet is from another market, or from before a restore, so units of ${subject} may have moved since. Was it counted after its last movement?`
+      : finding.movedStock`Units of ${subject} have left or arrived since the sheet was exported, and ${{ now }} are on hand now. Was it counted after those changes?`;
   });
   if (answer === "skip") file.rowWarnings.add(line, movedWarning);
   return answer === "counted";
@@ -89,7 +116,7 @@ function waitsForLocation(item: ItemRow, counts: Counts, context: PlanContext): 
   const isElsewhere = stocked.some((name) => name !== defaultLocation);
   const refills = count.quantity > 0 && !withUnits.includes(defaultLocation);
   if (!isElsewhere || !(refills || (counts.length === 1 && withUnits.length > 0))) return false;
-  context.questions.ask("location", count.line, {}, () => {
+  context.questions.ask("location", { line: count.line, name: item.name }, {}, () => {
     const problem = phrase`${{ item: item.name }} is stocked at ${{ locations: stocked }}, and the row names no location.`;
     // People copy an example, and it applies to every row. So there is one only if it can inflate no item's stock.
     const [only, second] = context.possibleLocations;

@@ -10,8 +10,10 @@ import { Finding, finding, phrase } from "../findings/finding.ts";
 import { FindingList } from "../findings/finding-list.ts";
 import { changesOnlyStock, replacesStock } from "../findings/job.ts";
 import { importLimits } from "../findings/limits.ts";
+import { RowQuestions } from "../findings/row-questions.ts";
 import { columnRemedy } from "../interpret/columns/item-fields.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
+import { unappliedWarning } from "../interpret/columns/restrictions.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import { productRowSkipReason } from "../interpret/shops/shop-format.ts";
 import { type CandidateItems, lookUpCandidates, type MarketLookup } from "../match/candidate-items.ts";
@@ -19,11 +21,10 @@ import { ImportLocations } from "../match/import-locations.ts";
 import { NewItems } from "../match/new-items.ts";
 import type { MatchOutcome, RowMatch } from "../match/row-match.ts";
 import { createRowMatcher } from "../match/row-matcher.ts";
-import { RowQuestions } from "../match/row-questions.ts";
 import { unreadSheetWarnings } from "../read/found-table.ts";
 import { ChangePreview } from "./change-preview.ts";
 import { createChangeWriter } from "./change-writer.ts";
-import { isOwnCountSheet } from "./counted-stock.ts";
+import { isOwnCountSheet, lookUpMovements } from "./counted-stock.ts";
 import type { ItemChange } from "./item-change.ts";
 import { keepsStock, planEdit, unknownItemProblem } from "./item-comparison.ts";
 import { saleDatesProblem } from "./item-terms.ts";
@@ -35,6 +36,8 @@ import { newSkuProblem, otherNameFinding } from "./texts-and-price.ts";
 
 /** Undefined if there is nothing to record, at least not yet. */
 type Outcome = ItemChange | Finding | undefined;
+
+const otherNameLabels = { same: "It is that item, which keeps its name", skip: "Leave the row out" };
 
 export interface ImportPlan {
   readonly findings: FindingList;
@@ -63,6 +66,7 @@ export async function planChanges(
     questions,
     findings,
     possibleLocations: new Set(),
+    lastMovements: new Map(),
   };
   const totals = { added: 0, changed: 0, unchanged: 0, skipped: 0, keptStocks: 0 };
   const skippedUnknown: ImportPlan["skippedUnknown"] = { count: 0, rows: [] };
@@ -133,7 +137,11 @@ export async function planChanges(
     for (const [i, row] of rows.entries()) {
       const pace = row.optionColumnsIdentity ? importLimits.slowRowsBetweenYields : importLimits.rowsPerBatch;
       if ((i + 1) % pace === 0) await setImmediate();
-      record(planRow(row, matcher.match(row, candidates), candidates), row.line);
+      const match = matcher.match(row, candidates);
+      const item = typeof match === "object" && "item" in match && match.item;
+      if (item && row.stocks?.some(({ atExport }) => atExport))
+        await lookUpMovements(row, item, lookup, context);
+      record(planRow(row, match, candidates), row.line);
     }
     await writer.flush();
   }
@@ -157,13 +165,16 @@ export async function planChanges(
       return finding.stockLimit`The quantity is too large.`;
     const problem = saleDatesProblem(given, item?.terms);
     if (problem !== undefined) return problem;
+    const otherName = item && otherNameFinding(row, item, file);
+    if (otherName?.code === "sku-conflict") return otherName;
     if (item) {
-      const otherName = otherNameFinding(row, item, file);
-      if (otherName?.code === "sku-conflict") return otherName;
-      findings.add(otherName?.at(row.line));
+      if (row.restriction) file.rowWarnings.add(row.line, unappliedWarning(row.restriction));
       // If the row has another item's sku, the user has chosen this item.
       if (!hasKeyOf(given, match) && !candidates?.withSku(given.sku)) matchedByName.add(item.id);
-      if (tally) return newSkuProblem(row, item) ?? void tally.add(row, item);
+      if (tally)
+        return (
+          newSkuProblem(row, item) ?? (isMeant(match, otherName) ? void tally.add(row, item) : undefined)
+        );
       if (keepsStock(row, item, context)) totals.keptStocks++;
     } else {
       if (tally || file.shop?.listsOnlyStock)
@@ -172,9 +183,11 @@ export async function planChanges(
         return skip(row, "it has no price");
     }
     const change = planEdit(match, context);
+    if (change === "unknown") return skipUnknown(given);
     if (change === undefined || change instanceof Finding) return change;
+    if ((change.kind === "changed" || source) && !isMeant(match, otherName)) return undefined;
     if (change.kind === "changed" && given.exported?.isFrom(market) === false)
-      questions.ask("export", row.line, { all: "Apply all values of the file" }, () => {
+      questions.ask("export", row, { all: "Apply all values of the file" }, () => {
         return finding.foreignExport`The file was exported from another market, or from this one before a restore. So all of its values would replace those of items such as ${{ item: change.item.name }}, including the values that you did not edit. To apply only your edits, export again, and repeat them.`;
       });
     const hasUnits = row.stocks !== undefined;
@@ -185,6 +198,15 @@ export async function planChanges(
     return outcome;
   }
 
+  /** A row that calls its sku's item by another name is applied only if the user confirms the match. */
+  function isMeant({ row, item }: RowMatch, otherName: Finding | undefined): boolean {
+    if (!item || !otherName) return true;
+    const asked = { line: row.line, name: item.name, state: [item.id, item.name] };
+    const answer = questions.ask("name", asked, otherNameLabels, () => otherName);
+    if (answer === "skip") skip(row, "its sku belongs to another item");
+    return answer === "same";
+  }
+
   function record(outcome: Outcome, line?: number): undefined {
     if (outcome === undefined) return;
     if (outcome instanceof Finding) return findings.add(outcome.at(outcome.details.line ?? line));
@@ -192,10 +214,10 @@ export async function planChanges(
     if (problem !== undefined) return findings.add(problem.at(outcome.line));
     totals[outcome.kind]++;
     if (outcome.kind !== "unchanged" || outcome.source) writer.add(outcome);
+    preview.add(outcome);
     if (outcome.kind === "unchanged") return;
     reliesOnNames ||= outcome.kind === "changed" && matchedByName.has(outcome.item.id);
     changesPrices ||= outcome.kind === "changed" && outcome.edit.priceMinor !== undefined;
-    preview.add(outcome);
     warnOfSaleChanges(outcome, context);
   }
 

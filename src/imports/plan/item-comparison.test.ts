@@ -4,6 +4,7 @@ import { itemId, position } from "../../lib/units.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { Finding } from "../findings/finding.ts";
 import { FindingList } from "../findings/finding-list.ts";
+import { RowQuestions } from "../findings/row-questions.ts";
 import { formatExportedCell, parseExportedCell } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { openItemFile } from "../interpret/item-file.ts";
@@ -11,12 +12,10 @@ import { testJob } from "../interpret/read-file.test-support.ts";
 import { type CandidateItems, indexCandidates } from "../match/candidate-items.ts";
 import { ImportLocations } from "../match/import-locations.ts";
 import { matchByKeys } from "../match/row-matcher.ts";
-import { RowQuestions } from "../match/row-questions.ts";
-import type { ItemChange } from "./item-change.ts";
 import { planEdit } from "./item-comparison.ts";
 import { saleDatesProblem } from "./item-terms.ts";
 
-type RowComparison = ItemChange | Finding | undefined;
+type RowComparison = ReturnType<typeof planEdit>;
 
 const atDefault = (quantity: number): { location: string; quantity: number; lacksLocation: true }[] => [
   { location: "default", quantity, lacksLocation: true },
@@ -68,6 +67,7 @@ function findItemAndCompare(
       job: testJob(setStock ? "edit-and-set-stock" : "edit"),
       locations: new ImportLocations(),
       questions: new RowQuestions(new Map()),
+      lastMovements: new Map(),
       findings: new FindingList(),
       possibleLocations: new Set(),
     })
@@ -84,7 +84,8 @@ const compareWithMarket = (
 
 function editOrProblem(compared: RowComparison): unknown {
   if (compared instanceof Finding) return compared.words.message;
-  if (compared === undefined || compared.kind === "added") return compared?.kind;
+  if (typeof compared !== "object") return compared;
+  if (compared.kind === "added") return compared.kind;
   const { supplied: _, ...edit } = compared.edit;
   return edit;
 }

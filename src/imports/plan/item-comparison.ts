@@ -1,6 +1,12 @@
 /** Plans an edit: works out the item that a row adds, or what it changes in the item that it has matched. */
 
-import { defaultLocation, netStockAdjustment, onHand, stockAt } from "../../market/items/item-stock.ts";
+import {
+  defaultLocation,
+  netStockAdjustment,
+  onHand,
+  stockAt,
+  stockByLocation,
+} from "../../market/items/item-stock.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
 import { replacesStock } from "../findings/job.ts";
@@ -17,8 +23,11 @@ import type { PlanContext } from "./plan-context.ts";
 import { describeStock, stockProblem } from "./stock-limits.ts";
 import { changedPrice, changedTexts } from "./texts-and-price.ts";
 
-/** Returns the row's first problem if it has any, and undefined if it waits for the user's answer. */
-export function planEdit({ row, item }: RowMatch, context: PlanContext): ItemChange | Finding | undefined {
+/** Undefined if the row waits for the user's answer, and "unknown" if the user skips it because it can add no item. */
+type RowOutcome = ItemChange | Finding | "unknown" | undefined;
+
+/** Returns the row's first problem if it has any. */
+export function planEdit({ row, item }: RowMatch, context: PlanContext): RowOutcome {
   const { columns } = context.file;
   const texts = changedTexts(row, item, columns);
   if (texts instanceof Finding) return texts;
@@ -43,14 +52,13 @@ export function planEdit({ row, item }: RowMatch, context: PlanContext): ItemCha
     return changeOf(row.line, item, edit, links);
   }
   const { name } = texts;
-  if (name === undefined || priceMinor === undefined) {
-    const field = name === undefined ? "name" : "price";
-    const hasColumn = columns.has(field) || (field === "price" && columns.has("priceMinor"));
-    const select = phrase`If the file has a column of ${field}s, select it with ${columnRemedy(field)}.`;
-    const reason = phrase`the row cannot add it without a ${field}. ${hasColumn ? `Fill in the ${field}.` : select}`;
-    return unknownItemProblem(name ? { name } : row, reason);
-  }
-  const terms = newItemTerms(row);
+  if (name === undefined) return incompleteRow(row, "name", context);
+  if (priceMinor === undefined) return incompleteRow(row, "price", context);
+  const sale = row.restriction === undefined ? "sell" : askAboutRestriction(row, context);
+  if (sale === undefined) return undefined;
+  const terms = newItemTerms(
+    sale === "sell" ? row : { ...row, terms: { ...row.terms, retired: "yes", hidden: "yes" } },
+  );
   if (terms instanceof Finding) return terms;
   const stocks = deltas.filter((one) => one.location !== defaultLocation);
   const added = {
@@ -68,13 +76,38 @@ export function planEdit({ row, item }: RowMatch, context: PlanContext): ItemCha
   return { kind: "added", line: row.line, item: added, links };
 }
 
-export function unknownItemProblem(
-  { name = "", sku }: Partial<ItemFileRow>,
-  reason: string | Phrase,
-): Finding {
-  const item = sku === undefined ? { name } : phrase`with the sku ${{ sku }}`;
-  return finding.unknownItem`There is no item ${item}, and ${reason} To skip such rows, say ${skipUnknown}.`;
+/** `skipUnknown` would also skip the rows that can add their items, so it is offered only if no row can. */
+function incompleteRow(
+  row: ItemFileRow,
+  field: "name" | "price",
+  { file, questions }: PlanContext,
+): RowOutcome {
+  const { columns } = file;
+  const reason = `the row cannot add it without a ${field}.`;
+  const named = row.name ? { name: row.name } : row;
+  if (!columns.has(field) && !columns.has(field === "price" ? "priceMinor" : "product"))
+    return unknownItemProblem(
+      named,
+      phrase`${reason} If the file has a column of ${field}s, select it with ${columnRemedy(field)}.`,
+    );
+  const word = () =>
+    finding.unknownItem`There is no item ${describeRow(named)}, and ${reason} Fill in the ${field}, or skip the row.`;
+  return questions.ask(`no-${field}`, row, { skip: `Skip it: it has no ${field}` }, word) && "unknown";
 }
+
+const restrictionLabels = { sell: "Sell it like any other item", hide: "Add it retired and hidden" };
+
+function askAboutRestriction(row: ItemFileRow, { questions }: PlanContext): "sell" | "hide" | undefined {
+  return questions.ask("restriction", row, restrictionLabels, () => {
+    return finding.unknownStatus`${{ name: row.name }} has ${{ restriction: row.restriction }}, which may restrict selling, and which Bazaar cannot apply. What is to become of the new item?`;
+  });
+}
+
+const describeRow = ({ name = "", sku }: Partial<ItemFileRow>): Phrase =>
+  sku === undefined ? phrase`${{ name }}` : phrase`with the sku ${{ sku }}`;
+
+export const unknownItemProblem = (row: Partial<ItemFileRow>, reason: string | Phrase): Finding =>
+  finding.unknownItem`There is no item ${describeRow(row)}, and ${reason} To skip every row that matches no item, say ${skipUnknown}.`;
 
 function stockDeltas({ row, item }: RowMatch, context: PlanContext): PlannedDeltas {
   if (item === undefined)
@@ -97,6 +130,9 @@ const appliedLabels = {
 };
 const committedWarning = finding.stockMeaning`The quantity of an export is what can be bought. It must leave out the committed units on the shelf.`;
 
+const adjustmentsOf = (item: ItemRow): number[] =>
+  stockByLocation(item).map(({ location }) => netStockAdjustment(item, location));
+
 /** Applies the edited quantities of Bazaar's own export as differences, so that the sales since the export are kept. */
 function editedDeltas(
   row: ItemFileRow,
@@ -115,9 +151,14 @@ function editedDeltas(
     const applied =
       since === 0
         ? "no"
-        : questions.ask("applied", row.line, appliedLabels, () => {
-            return finding.repeatedEdit`The row changes the stock of ${describeStock(item, location)} by ${{ edited }}, and it was adjusted by just that since the export. Was that this edit, for example in an earlier import?`;
-          });
+        : questions.ask(
+            "applied",
+            { line: row.line, name: item.name, state: adjustmentsOf(item) },
+            appliedLabels,
+            () => {
+              return finding.repeatedEdit`The row changes the stock of ${describeStock(item, location)} by ${{ edited }}, and it was adjusted by just that since the export. Was that this edit, for example in an earlier import?`;
+            },
+          );
     if (applied === undefined) return undefined;
     const delta = applied === "yes" ? 0 : edited;
     if (delta > 0 && item.committed !== undefined) file.rowWarnings.add(row.line, committedWarning);

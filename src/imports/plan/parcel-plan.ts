@@ -26,6 +26,7 @@ import type { OrderState } from "../../market/tables/rows.ts";
 import { foldName } from "../../market/values/names.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import type { ParcelRow } from "../interpret/parcels/parcel-row.ts";
+import { linesMeant } from "../match/parcels/named-lines.ts";
 import {
   furtherParcelQuestion,
   otherUnitsProblem,
@@ -53,8 +54,8 @@ export const lacksUnshippedUnits = ({ reason }: Refusal): boolean =>
 /** A predicted event is not on the log yet. This position sorts it after the order's real events. */
 const last = position(Number.MAX_SAFE_INTEGER);
 
-/** Returns the plan, the refusal that the market would give, or the import's own problem. */
-export function planParcel(parcel: ImportedParcel): ParcelPlan | Refusal | Finding {
+/** Returns the plan, the refusal that the market would give, or the import's own problem. A parcel "waits" for an answer. */
+export function planParcel(parcel: ImportedParcel): ParcelPlan | Refusal | Finding | "waits" {
   const { state } = parcel;
   if (state.cancellation)
     return finding.orderClosed`The order is cancelled. Do not send its parcel, or get it back if it has left.`;
@@ -82,6 +83,12 @@ export function planParcel(parcel: ImportedParcel): ParcelPlan | Refusal | Findi
   // This check comes late, because the table may still list the recorded parcels of a refunded order.
   if (parcel.packingView.fullyRefunded)
     return finding.orderClosed`The order is fully refunded. If you still ship its parcel, choose “Mark as fulfilled” on the order's page.`;
+  const meant = linesMeant(parcel, lines);
+  if (meant === undefined) return "waits";
+  if (meant !== lines) {
+    const { otherCells: _, ...row } = parcel.rows[0] as ParcelRow;
+    return planParcel({ ...parcel, rows: meant.map((lineAndQuantity) => ({ ...row, lineAndQuantity })) });
+  }
   const id = eventsOfKind(state, "order-fulfilled").length + 1;
   // Only the market knows which committed units the parcel takes, so `moved` stays empty.
   const stateAfter = after({ ...command, kind: "order-fulfilled", id, lines, moved: [], ...predicted });

@@ -1,10 +1,10 @@
 /** What the planners of all jobs work with. */
 
 import type { FindingList } from "../findings/finding-list.ts";
+import type { RowQuestions } from "../findings/row-questions.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import type { ItemFileOptions } from "../interpret/table-header.ts";
 import type { ImportLocations } from "../match/import-locations.ts";
-import type { RowQuestions } from "../match/row-questions.ts";
 import type { DeliveryNote } from "./delivery-note.ts";
 
 export interface PlanOptions extends Pick<ItemFileOptions, "job" | "decimals" | "location" | "skipUnknown"> {
@@ -27,4 +27,6 @@ export interface PlanContext extends PlanOptions {
   readonly findings: FindingList;
   /** The locations that stock any item whose count names no location. */
   readonly possibleLocations: Set<string>;
+  /** By item id and location, the log position at which units last moved, if that was after the count sheet's export. */
+  readonly lastMovements: Map<string, number>;
 }

@@ -10,7 +10,7 @@
 import { defaultLocation } from "../../market/items/item-stock.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { totalHintPattern } from "../cells/total-words.ts";
-import { Finding, finding, type Phrase } from "../findings/finding.ts";
+import { Finding, finding } from "../findings/finding.ts";
 import { askForLocation } from "../findings/remedies.ts";
 import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import { isSameName } from "../match/row-match.ts";
@@ -62,7 +62,7 @@ export function createStockTally(context: PlanContext): StockTally {
       if (counts.length === 0 || row.locationsNotCarryingItem) tallied.otherRows.push(row);
       if (unit === undefined || !hasCount(row) || isSameName(unit, item.terms?.unit)) return;
       if (otherUnits.size < listedUnitsMax) otherUnits.add(unit);
-      context.questions.ask("unit", line, { confirm: "Yes, read them as they are" }, () => {
+      context.questions.ask("unit", row, { confirm: "Yes, read them as they are" }, () => {
         return finding.unknownUnit`The file has units that may not be single pieces: ${{ units: [...otherUnits] }}. If you sell their contents singly, write the single units in all such rows. Or are the quantities right as they are?`;
       });
     },
@@ -87,7 +87,7 @@ function receivedDeltas({ line, item, counts }: TalliedItem, context: PlanContex
   const other = item.places?.find((place) => place.location !== defaultLocation && !place.isAside)?.location;
   const unplaced = counts.find(({ lacksLocation, quantity }) => lacksLocation && quantity > 0);
   if (other && unplaced && location === undefined && file.columns.has("quantity"))
-    return questions.ask("location", unplaced.line, {}, () => {
+    return questions.ask("location", { line: unplaced.line, name: item.name }, {}, () => {
       return finding.missingLocation`${{ item: item.name }} is stocked at ${{ location: other }}, and the row names no location. Say where its units arrived, ${askForLocation(other)}.`;
     });
   if (delivery) delivery.receivedUnits += sumOf(counts);
@@ -120,9 +120,9 @@ function talliedDeltas({ item, counts, otherRows }: TalliedItem, context: PlanCo
 /** Returns one count for all those of a location, or undefined if they wait for an answer. */
 function totalOf(group: Counts, item: ItemRow, context: PlanContext): Count | undefined {
   const first = group.find(({ lacksLocation }) => lacksLocation) ?? (group[0] as Count);
-  const quantity = countedUnits(group, () => describeStock(item, first.location), context);
-  const onHandAtExport = group.find((one) => one.onHandAtExport !== undefined)?.onHandAtExport;
-  return quantity === undefined ? undefined : { ...first, quantity, onHandAtExport };
+  const quantity = countedUnits(group, item, context);
+  const atExport = group.find((one) => one.atExport)?.atExport;
+  return quantity === undefined ? undefined : { ...first, quantity, atExport };
 }
 
 /** The search for a subtotal tries at most this many sums. If there are more, the user is asked. */
@@ -170,17 +170,17 @@ function unitsByRule(rule: string | undefined, counts: Counts, isForAll: boolean
   return rule === "parts" && totals.some(({ quantity }) => quantity === half) ? half : undefined;
 }
 
-/** Returns undefined if the counts wait for the user's answer. `stock` names their item and location. */
-function countedUnits(counts: Counts, stock: () => Phrase, context: PlanContext): number | undefined {
+/** Returns undefined if the counts wait for the user's answer. */
+function countedUnits(counts: Counts, item: ItemRow, { job, questions }: PlanContext): number | undefined {
   if (hasOneMeaning(counts)) return sumOf(counts);
-  const line = counts[0]?.line ?? 0;
+  const { line, location } = counts[0] as Count;
+  const row = { line, name: item.name };
   const word = () => {
     const listed = counts.slice(0, listedCountsMax).map((one) => `${one.quantity} in line ${one.line}`);
-    return finding.repeatedCount`${stock()} has ${listed.join(", ")}${counts.length > listed.length ? " and more" : ""}, which may be bins, recounts or subtotals. How do they add up? If no choice fits, leave one row for each bin.`;
+    return finding.repeatedCount`${describeStock(item, location)} has ${listed.join(", ")}${counts.length > listed.length ? " and more" : ""}, which may be bins, recounts or subtotals. How do they add up? If no choice fits, leave one row for each bin.`;
   };
-  const id = `rows-${line}`;
-  if (!context.job.answers.has(id)) {
-    const rule = context.questions.ask("rows", line, { ...ruleLabels, each: "Ask about each item" }, word);
+  if (!job.answers.has(`rows-${line}`)) {
+    const rule = questions.ask("rows", row, { ...ruleLabels, each: "Ask about each item" }, word);
     const units = unitsByRule(rule, counts, true);
     if (rule === undefined || units !== undefined) return units;
   }
@@ -188,5 +188,5 @@ function countedUnits(counts: Counts, stock: () => Phrase, context: PlanContext)
     const units = unitsByRule(rule, counts, false);
     return units === undefined ? [] : [[rule, { label, units }] as const];
   });
-  return unitsByRule(context.questions.ask(id, line, Object.fromEntries(labels), word), counts, false);
+  return unitsByRule(questions.askAlone("rows", row, Object.fromEntries(labels), word), counts, false);
 }

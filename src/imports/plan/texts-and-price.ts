@@ -14,7 +14,7 @@ import { columnRemedy } from "../interpret/columns/item-fields.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import { normalizeHeading } from "../map/heading-key.ts";
-import { isCalled, type RowMatch } from "../match/row-match.ts";
+import { isCalled, isSameName, type RowMatch } from "../match/row-match.ts";
 
 /** Maps each text of an item, as the market calls it, to its field in a row. */
 const rowFields = { name: "name", title: "description", topic: "category", sku: "sku" } as const;
@@ -70,16 +70,18 @@ function invalidTextProblem(field: TextField, value: string): Finding | undefine
   return finding.invalidValue`The ${field} ${{ value }} ${reason}. Correct it, or leave the column out with ${columnRemedy(rowFields[field], "")}.`;
 }
 
-/** Reports a row that has its item's sku, but another name. The sku may be wrong if it is another system's id. */
+/** Doubts a row that has its item's sku, but another name. The sku may be mistyped, reused, or another system's id. */
 export function otherNameFinding(row: ItemFileRow, item: ItemRow, file: ItemFile): Finding | undefined {
-  const { name, sku = "", exported } = row;
-  if (name === undefined || name === item.name || exported || isCalled(item, name)) return undefined;
+  const { sku, exported, nameWithoutSku: name = row.name } = row;
+  if (!name || !sku || !item.sku || name === item.name || exported) return undefined;
+  if ([name, row.name, row.product].some((text) => text && isCalled(item, text))) return undefined;
+  if ([item.title, item.sku].some((text) => isSameName(text, name))) return undefined;
   if (isSameText(name.toUpperCase(), item.name.toUpperCase())) return undefined;
   const mismatch = phrase`${{ sku }} belongs to ${{ item: item.name }}, but the row calls it ${{ name }}.`;
   const isDetected = !file.table.header.mapping.named.byField.has("sku");
   return isDetected && /product ?id/.test(normalizeHeading(file.columns.get("sku") ?? ""))
     ? finding.skuConflict`The id ${mismatch} If the id column contains your skus, confirm that with ${columnRemedy("sku")}. Otherwise add ${columnRemedy("sku", "")} to match items by name.`
-    : finding.uncertainMatch`The sku ${mismatch} The row is applied to that item, which keeps its name.`;
+    : finding.uncertainMatch`The sku ${mismatch} Is the row about that item?`;
 }
 
 /** Returns the new price in minor units, such as cents, or undefined if the price stays. */

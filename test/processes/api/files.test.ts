@@ -51,7 +51,8 @@ test("an item export can be edited, saved as tab-separated UTF-16, and imported 
   const utf16 = writeTestFile("edited.txt", "");
   writeFileSync(utf16, Buffer.from(edited, "utf16le"));
   assert.match(await runSubcommand("import", utf16), /^0 added, 1 changed, \d+ unchanged\n/);
-  assert.match(await runSubcommand("import", utf16, "--answer", "applied=yes"), /^0 added, 0 changed, /);
+  const [applied = ""] = /applied@\w+=yes/.exec((await sharedMarket().run("import", utf16)).stderr) ?? [];
+  assert.match(await runSubcommand("import", utf16, "--answer", applied), /^0 added, 0 changed, /);
   assert.match(await runSubcommand("export", "items"), /^Bergkäse,.*,4,15,/m);
   assert.match(await runSubcommand("export", "movements"), /item-added,\d+,Bergkäse,,12,0,,,,0,local,,,\r\n/);
   assert.match(
@@ -138,7 +139,7 @@ test("both `bazaar import --column` and the client library can map a file's colu
   const named = ["--column", "name=Ware", "--column", "price=Offer"];
   assert.deepEqual(
     (await runSubcommand("import", writeTestFile("named.csv", text), "--dry-run", ...named, ...areNew))
-      .replace(/[\da-f]{16}\n$/, "ID\n")
+      .replace(/[\da-f]{17,}\n$/, "ID\n")
       .split("\n"),
     [
       "line 2: added Tea: priceMinor 450, quantity 0, availableFrom 2027-03-01T08:00:00.000Z, unit kg",
@@ -303,7 +304,7 @@ test("the guide's examples of `import`, `receive` and `count` print what the gui
       ...words,
     );
     // A preview's id depends on the items' ids.
-    const withoutId = (text = ""): string => text.replace(/--preview [\da-f]{16}/, "--preview");
+    const withoutId = (text = ""): string => text.replace(/--preview [\da-f]{17,}/, "--preview");
     assert.equal(withoutId(stdout + stderr), withoutId(shown), line);
     codes.push(code);
   }

@@ -11,7 +11,7 @@ import { testSeed } from "../../../scripts/test-seed.ts";
 import { byDepth } from "../../../src/lib/depth.test-support.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
 import { Author } from "../../imports/author.ts";
-import { type Caller, splitPair } from "../../imports/callers.ts";
+import { type Caller, splitPair, withoutDigest } from "../../imports/callers.ts";
 import { type Attempt, drawFile, type Job, type Twist, twistJobs } from "../../imports/drawn-file.ts";
 import { assertMarket, openMarket, type Shop, shopAt } from "../../imports/drawn-market.ts";
 import { mishaps } from "../../imports/drawn-mishaps.ts";
@@ -65,9 +65,12 @@ const inScript =
       ...parameters.map((parameter) => `--${parameter}`),
     );
     assert([0, 1, 3].includes(code ?? -1), stderr);
-    const offers = (remedy: string): boolean => {
+    const offers = (remedy: string): string | undefined => {
       const [name, value] = splitPair(remedy);
-      return stderr.replaceAll(/['"]/g, "").includes(name === "column" ? "--column" : `--${name} ${value}`);
+      const printed = stderr.replaceAll(/['"]/g, "");
+      const answers = printed.match(/(?<=--answer )\S+/g)?.map((answer) => `answer=${answer}`);
+      if (printed.includes(name === "column" ? "--column" : `--${name} ${value}`)) return remedy;
+      return answers?.find((answer) => withoutDigest(answer) === remedy);
     };
     return { ...JSON.parse(stdout || "{}"), isStopped: code !== 0, offers };
   };
@@ -117,7 +120,10 @@ async function importInOffice(page: Page, url: string, attempt: Attempt): Promis
     };
     if (name === "column") return menu(heading, field);
     if (name === "location") return menu("Units without a location lie at", value);
-    const found = main.locator(`:is(input, button)[value="${value}"]`);
+    const digests = field === "status" ? "status-" : `${field}@`;
+    const found = main.locator(
+      `:is(input, button):is([value="${value}"], [value^="${digests}"][value$="=${heading}"])`,
+    );
     return { found, use: () => found.first().click() };
   };
   const open = new Set(truths);

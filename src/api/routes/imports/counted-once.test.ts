@@ -1,12 +1,19 @@
 /** The law: units are counted once, and following a remedy gives the right stock. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { buildWorkbook, sheetXml } from "../../../imports/read/xlsx/workbook.test-support.ts";
 import {
   startWorldForTest,
   type World,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import { allItems, importSuccessfully, problemsWithDefaults } from "./import.test-support.ts";
+import {
+  allItems,
+  importErrorMessage,
+  importSuccessfully,
+  postImport,
+  problemsWithDefaults,
+  withAnswer,
+} from "./import.test-support.ts";
 
 const mugs = async (world: World): Promise<number | undefined> =>
   (await allItems(world)).find(({ sku }) => sku === "M")?.quantity;
@@ -26,9 +33,72 @@ test("a count sheet does not undo what has left or arrived since its export", as
   ]);
   assert.equal((await importSuccessfully(world, sheet, "?job=count&answer=moved=skip")).changed, 1);
   assert.equal(await mugs(world), 18);
-  await importSuccessfully(world, sheet, "?job=count&answer=moved=counted");
+  await importSuccessfully(world, sheet, await withAnswer(world, sheet, "?job=count", "moved=counted"));
   assert.equal(await mugs(world), 20);
   assert.deepEqual(await problemsWithDefaults(world, sheet, "?job=count"), []);
+});
+
+/** Exports a count sheet of 20 mugs and 20 cups. `filled` returns it with the counts, the mug's in line 2. */
+async function exportedSheet(t: TestContext) {
+  const world = await startWorldForTest(t);
+  await importSuccessfully(world, "name,sku,price,quantity\nMug,M,5,20\nCup,C,5,20");
+  const lines = (await (await fetch(`${world.url}/stocks?format=csv&countSheet=true`)).text()).split("\r\n");
+  const filled = (...counts: number[]): string =>
+    [lines[0], ...counts.map((count, i) => lines.at(i - 3)?.replace(",,", `,${count},`))].join("\n");
+  const sell = (name: string, quantity: number) => world.post("/orders", { name, quantity, type: "buy" });
+  const stocks = async () => (await allItems(world)).slice(-2).map(({ quantity }) => quantity);
+  return { world, filled, sell, stocks };
+}
+
+test("movements since a count sheet's export are asked about even if they cancel out, but a hold is not", async (t) => {
+  const { world, filled, sell, stocks } = await exportedSheet(t);
+  await sell("Mug", 5);
+  await importSuccessfully(world, "sku,quantity\nM,5", "?delivery=A");
+  assert.equal((await world.post("/holds", { lines: [{ name: "Cup", quantity: 1 }] })).body.error, undefined);
+  const sheet = filled(15, 18);
+  for (const file of [sheet, sheet.replace("on hand at export,", "").replaceAll(",20,v1", ",v1")])
+    assert.partialDeepStrictEqual((await postImport(world, file, "?job=count")).body.error, {
+      problemCount: 1,
+      problems: [{ code: "moved-stock", facts: { item: "Mug", now: 20 } }],
+    });
+  await importSuccessfully(world, sheet, await withAnswer(world, sheet, "?job=count", "moved=skip"));
+  assert.deepEqual(await stocks(), [20, 17]);
+});
+
+test("a count sheet of another market asks about each count that would change a stock", async (t) => {
+  const { filled } = await exportedSheet(t);
+  const { world } = await exportedSheet(t);
+  const foreign = filled(15, 20).replaceAll(/v1:\w+/g, "v1:other");
+  assert.match(await importErrorMessage(world, foreign, "?job=count"), /another market.*"Mug".*movement\?$/);
+});
+
+test("an answer about moved units covers neither another item nor a later movement", async (t) => {
+  for (const name of ["Cup", "Mug"]) {
+    const { world, filled, sell, stocks } = await exportedSheet(t);
+    await sell("Mug", 2);
+    const sheet = filled(17, 19);
+    const answered = await withAnswer(world, sheet, "?job=count", "moved=counted");
+    await sell(name, 4);
+    const before = await stocks();
+    for (const query of [answered, "?job=count&answer=moved=counted"])
+      assert.match(await importErrorMessage(world, sheet, query), /earlier answer does not cover/);
+    assert.deepEqual(await stocks(), before);
+    await importSuccessfully(world, sheet, await withAnswer(world, sheet, answered, "moved=skip"));
+    assert.deepEqual(await stocks(), name === "Cup" ? [18, 16] : [14, 19]);
+  }
+});
+
+test("a question about moved units names its items, and each can have its own answer", async (t) => {
+  const { world, filled, sell, stocks } = await exportedSheet(t);
+  await sell("Mug", 2);
+  await sell("Cup", 3);
+  const sheet = filled(16, 19);
+  assert.match(await importErrorMessage(world, sheet, "?job=count"), /"Mug".*also holds for "Cup" in line 3/);
+  let query = "?job=count";
+  for (const answer of ["moved=each", "moved-2=counted", "moved-3=skip"])
+    query = await withAnswer(world, sheet, query, answer);
+  await importSuccessfully(world, sheet, query);
+  assert.deepEqual(await stocks(), [16, 17]);
 });
 
 test("a count sheet's moved rows are asked about with `setStock`, and if its record is hidden", async (t) => {

@@ -1,13 +1,16 @@
 /** Answers an import's queries from the market's tables. Each rejects with `TableUnavailable` if no answer comes. */
 
+import { type JournalChange, schema } from "../../../app/schema.ts";
 import { foundSource } from "../../../features/imports/sources.ts";
 import { importLimits } from "../../../imports/findings/limits.ts";
-import type { MarketLookup } from "../../../imports/match/candidate-items.ts";
+import type { ItemEvent, MarketLookup } from "../../../imports/match/candidate-items.ts";
 import type { Codec } from "../../../lib/codec.ts";
+import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { itemsTable } from "../../../market/tables/rows.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { type TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
+import { exportLimits } from "../../http/request/limits.ts";
 
 /** The results may be stale when the import is submitted. That is safe, because the market detects changed values. */
 export function createMarketLookup(reads: TableReads): MarketLookup {
@@ -39,5 +42,35 @@ export function createMarketLookup(reads: TableReads): MarketLookup {
     items: (keys) => lookUp("matching", keys, itemsTable.row),
     sources: (keys) => lookUp("item-sources", keys, foundSource),
     sourcesWithAllVariants: (keys) => lookUp("item-relatives", keys, foundSource),
+    async *itemEvents(start, item) {
+      for (let after: number | undefined = start; after !== undefined;) {
+        const page = await reads.readSelectedChanges(
+          { ...(item && { item: item.name }) },
+          after,
+          exportLimits.rowsPerPage,
+        );
+        for (const { position, changes } of page.rows)
+          for (const event of changes.flatMap(eventsOf))
+            if (event.id === (item?.id ?? event.id)) yield { ...event, position };
+        after = page.next;
+      }
+    },
   };
+}
+
+function eventsOf(change: JournalChange): Omit<ItemEvent, "position">[] {
+  const moved = schema.movements(change).flatMap((movement) => {
+    const {
+      id,
+      location = defaultLocation,
+      quantity,
+      held,
+      aside = 0,
+      committed = 0,
+      displaced = 0,
+    } = movement;
+    return quantity + held + aside + committed + displaced === 0 ? [] : { id, movedAt: location };
+  });
+  const isEdit = change.kind === "item-added" || change.kind === "item-changed";
+  return isEdit ? [{ id: change.item.id }, ...moved] : moved;
 }

@@ -9,6 +9,7 @@ import {
   startWorldForTest,
   statusAndReason,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
+import { withAnswer } from "./import.test-support.ts";
 
 const world = setUpSharedWorld();
 
@@ -89,10 +90,7 @@ test("an import with invalid rows imports nothing, and a dry run lists every pro
   const { answer } = await postImport(file);
   assert.deepEqual(statusAndReason(answer), [422, "file-refused"]);
   const { reply } = await postImport(file, "?dryRun=true");
-  assert.deepEqual(
-    reply.problems.map(({ line }) => line),
-    [3, 4, 5, 6, 7],
-  );
+  assert.deepEqual(reply.problems.map(({ line }) => line).sort(), [3, 4, 5, 6, 7]);
   assert.equal((await world.get("/stocks/Good")).status, 404);
 });
 
@@ -150,22 +148,27 @@ test("an import warns how many new items start with a stock of 0", async () => {
   );
 });
 
-test("an import refuses a row whose `Product ID` belongs to an item with a different name, but only warns if the column is headed `SKU`", async () => {
+test("an import refuses a row whose `Product ID` belongs to an item with a different name, and asks if the column is headed `SKU`", async () => {
   await postImport("Product ID,Name,Price\n901,Grüner Tee,18\n");
   const hose = "Product ID,Name,Price\n901,Garden Hose,99\n";
   assert.match(
     await importErrorMessage(hose),
     /The id "901" belongs to "Grüner Tee", but the row calls it "Garden Hose"/,
   );
-  assert.deepEqual(importCounts((await postImport(hose, "?column=sku=&answer=skus=none")).reply), [1, 0, 0]);
+  assert.deepEqual(importCounts((await postImport(hose, "?column=sku=")).reply), [1, 0, 0]);
   assert.deepEqual(await readStockPriceAndSku("Grüner Tee"), [0, 1_800, "901"]);
   assert.equal(await importWarnings("Product ID,Name,Price\n901,GRÜNER  TEE,19\n"), "");
-  const reported = /^2: The sku "901" belongs to "Grüner Tee", but the row calls it "Sencha"/;
-  assert.match(await importWarnings("SKU,Name,Price\n901,Sencha,20\n"), reported);
-  assert.match(
-    await importWarnings("Product ID,Name,Price\n901,Sencha,21\n", "?column=sku=Product+ID"),
-    reported,
+  const asked = /Line 2: The sku "901" belongs to "Grüner Tee", but the row calls it "Sencha"/;
+  assert.match(await importErrorMessage("SKU,Name,Price\n901,Sencha,20\n"), asked);
+  assert.equal(
+    await importErrorMessage("SKU,Name,Price\n901,Sencha,19\n"),
+    "none",
+    "a row that changes nothing",
   );
+  const [sencha, named] = ["Product ID,Name,Price\n901,Sencha,21\n", "?column=sku=Product+ID"];
+  assert.match(await importErrorMessage(sencha, named), asked);
+  assert.deepEqual(await readStockPriceAndSku("Grüner Tee"), [0, 1_900, "901"]);
+  await postImport(sencha, await withAnswer(world, sencha, named, "name=same"));
   assert.deepEqual(await readStockPriceAndSku("Grüner Tee"), [0, 2_100, "901"]);
 });
 

@@ -5,9 +5,8 @@
 
 import { nameTakenBy } from "../../../features/imports/deliveries.ts";
 import { shortenText } from "../../../imports/cells/fitted-text.ts";
-import { type Finding, finding, phrase } from "../../../imports/findings/finding.ts";
-import { importLimits } from "../../../imports/findings/limits.ts";
-import type { ChangePreview } from "../../../imports/plan/change-preview.ts";
+import { finding } from "../../../imports/findings/finding.ts";
+import { replacesStock } from "../../../imports/findings/job.ts";
 import type { Position } from "../../../lib/units.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { respondHandlerFailure } from "../../http/handler-failure.ts";
@@ -15,7 +14,7 @@ import { addPositionHeader, respondData, respondProblem } from "../../http/reque
 import { malformed, type Problem } from "../../http/request/problem.ts";
 import { actorForCommands, type Call } from "../../http/route.ts";
 import { fileRefusedHttpError, marketRefusalFinding } from "./finding-replies.ts";
-import { type ImportOptions, jobProblem } from "./import-parameters.ts";
+import { type ImportOptions, jobOf, jobProblem } from "./import-parameters.ts";
 import type { ImportSlot } from "./import-slot.ts";
 import {
   applyCommittedImport,
@@ -24,6 +23,7 @@ import {
   submitImport,
 } from "./import-submission.ts";
 import { buildImportSummary } from "./import-summary.ts";
+import { previewProblem } from "./outdated-preview.ts";
 import { planImport, readDelivery } from "./plan-import.ts";
 
 const adviceAfterFailure = "Import the file again with dryRun=true to see what is still to be changed.";
@@ -54,11 +54,11 @@ async function importFile(call: Call<undefined, ImportOptions>, bytes: Uint8Arra
   const { dryRun = false, delivery: deliveryName } = options;
   const planned = await planImport(context, bytes, options);
   if (Array.isArray(planned)) return respondProblem(http, fileRefusedHttpError(planned));
-  const { findings, parts, preview } = planned.plan;
+  const { findings, parts } = planned.plan;
   const earlierDelivery = planned.delivery?.earlier;
   // A request that changes nothing overwrites nothing, so a client may repeat one whose reply was lost.
-  if (findings.problemCount === 0 && !earlierDelivery && parts.length > 0)
-    findings.add(previewProblem(preview, options.preview));
+  if (options.preview !== undefined && findings.problemCount === 0 && !earlierDelivery && parts.length > 0)
+    findings.add(await previewProblem(planned, options.preview, replacesStock(jobOf(options))));
   if (!dryRun && findings.problemCount > 0)
     return respondProblem(http, fileRefusedHttpError(findings.problems, findings.problemCount));
 
@@ -88,13 +88,4 @@ async function importFile(call: Call<undefined, ImportOptions>, bytes: Uint8Arra
   }
   const headers = typeof outcome === "number" ? addPositionHeader([], outcome) : [];
   return respondData(http, JSON.stringify({ dryRun, ...buildImportSummary(planned) }), headers);
-}
-
-/** Refuses an import whose changes are no longer those of the `named` preview. The facts have the new preview. */
-function previewProblem(preview: ChangePreview, named: string | undefined): Finding | undefined {
-  if (named === undefined || named === preview.id) return undefined;
-  const sentence = phrase`The items or the file have changed since the preview, so the import would do something else. Look at a new preview first.`;
-  const largest = preview.largest().slice(0, importLimits.listLengthMax);
-  const facts = { previewId: preview.id, previewCount: preview.count, preview: largest };
-  return finding.outdatedPreview`${{ ...sentence, facts }}`;
 }

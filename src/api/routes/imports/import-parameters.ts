@@ -33,7 +33,7 @@ export const questionParameters = {
 function parseAnswers(given: readonly string[]): Answers | Invalid {
   const answers = new Map<string, string>();
   for (const answer of given) {
-    const [, id = "", value] = /^([a-z][a-z\d-]*)=(.+)$/s.exec(answer) ?? [];
+    const [, id = "", value] = /^([a-z][a-z\d@-]*)=(.+)$/s.exec(answer) ?? [];
     if (value === undefined)
       return invalid(
         `must be one of a question's choices, such as "hidden=skip"; got ${quoteCellText(answer)}`,

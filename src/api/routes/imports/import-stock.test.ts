@@ -10,6 +10,7 @@ import {
   importErrorMessage,
   importSuccessfully,
   postImport,
+  withAnswer,
 } from "./import.test-support.ts";
 
 /**
@@ -93,7 +94,7 @@ test("importing an edited export applies only the edits, exactly once, even afte
   assert.deepEqual(after["Air - 42 / a=b"], { ...before["Air - 42 / a=b"], ...quantities });
   assert.deepEqual(after["Air - 43"], { price: "99", "quantity @ default": "0", "quantity @ north": "2" });
   assert.deepEqual([after.Early?.uses, after.Family?.uses], ["Arena=2", "Arena=4; Pen\\; blue=1"]);
-  const again = "?answer=applied=yes";
+  const again = await withAnswer(world, edited, "", "applied=yes");
   assert.equal((await importSuccessfully(world, edited, again)).changed, 0);
   assert.match(
     await importErrorMessage(world, edited.replace(",3,8,0,", ",3,6,0,"), again),

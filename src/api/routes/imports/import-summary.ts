@@ -4,6 +4,7 @@ import { columnOptionName } from "../../../imports/interpret/columns/item-fields
 import { isOwnExport } from "../../../imports/interpret/table-header.ts";
 import type { DeliveryNote } from "../../../imports/plan/delivery-note.ts";
 import { findingToProblemJson, findingToWarningJson } from "./finding-replies.ts";
+import { previewIdOf } from "./outdated-preview.ts";
 import type { PlannedImport } from "./plan-import.ts";
 
 /** A repeated delivery has the name, units and time of its first import. */
@@ -14,7 +15,8 @@ function deliverySummary({ earlier, deliveryToStore, listedUnits: unitsInFile }:
 }
 
 /** `importSummarySchema` in api.ts describes each field of the result. */
-export function buildImportSummary({ file, plan, locations, delivery }: PlannedImport): object {
+export function buildImportSummary(planned: PlannedImport): object {
+  const { file, plan, locations, delivery } = planned;
   const { totals, findings, preview, skippedUnknown: unknown } = plan;
   const doubtfulLocations = [...locations.unknownNames];
   const { encoding, sheet } = file.table;
@@ -27,7 +29,7 @@ export function buildImportSummary({ file, plan, locations, delivery }: PlannedI
     changes: preview.changes,
     preview: preview.largest(),
     previewCount: preview.count,
-    previewId: preview.id,
+    previewId: previewIdOf(planned),
     problemCount: findings.problemCount,
     problems: findings.problems.map(findingToProblemJson),
     warningCount: findings.warningCount,

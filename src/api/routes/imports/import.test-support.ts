@@ -27,7 +27,7 @@ export interface Item {
   readonly requiresShipping?: true;
 }
 
-type Problems = readonly { code: string; problem: string }[];
+type Problems = readonly { code: string; problem: string; choices?: readonly { answer: string }[] }[];
 
 export const setStockQuery = "?setStock=true";
 
@@ -48,6 +48,19 @@ export async function problemsWithDefaults(world: World, file: string, query = "
   if (error === undefined) return [];
   assert.equal(error.reason, "file-refused", error.message);
   return (error as unknown as { problems: Problems }).problems;
+}
+
+/** Adds the offered choice such as `moved@3fa9c1d2=skip` to the query. `wanted` is that choice without its digest. */
+export async function withAnswer(world: World, file: string, query: string, wanted: string): Promise<string> {
+  const start = query ? `${query}&` : "?";
+  const { problems } = (await postWithDefaults(world, file, `${start}dryRun=true`)).body.data as unknown as {
+    problems: Problems;
+  };
+  const choice = problems
+    .flatMap(({ choices = [] }) => choices)
+    .find(({ answer }) => answer.replace(/@\w+/, "") === wanted);
+  assert.ok(choice, `${wanted} is offered`);
+  return `${start}answer=${choice.answer}`;
 }
 
 export async function importSuccessfully(world: World, file: string, query = ""): Promise<ImportOutcome> {

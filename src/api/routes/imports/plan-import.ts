@@ -11,6 +11,7 @@ import {
   optionColumnsQuestion,
 } from "../../../imports/interpret/item-file.ts";
 import type { ItemFileOptions } from "../../../imports/interpret/table-header.ts";
+import type { MarketLookup } from "../../../imports/match/candidate-items.ts";
 import { ImportLocations } from "../../../imports/match/import-locations.ts";
 import { DeliveryNote, foldDeliveryName } from "../../../imports/plan/delivery-note.ts";
 import { type ImportPlan, planChanges } from "../../../imports/plan/import-plan.ts";
@@ -27,6 +28,9 @@ export interface PlannedImport {
   readonly plan: ImportPlan;
   readonly locations: ImportLocations;
   readonly delivery: DeliveryNote | undefined;
+  readonly lookup: MarketLookup;
+  /** The plan has seen every change up to this log position. */
+  readonly position: number;
 }
 
 /** Returns the plan, or the findings that prevent one. */
@@ -36,6 +40,8 @@ export async function planImport(
   options: ImportOptions,
 ): Promise<PlannedImport | Finding[]> {
   const { currency, digits: decimals } = context.renderer;
+  // The import recognizes this market's own exports by the cluster's id.
+  const market = context.config.cluster;
   const job = jobOf(options);
   const { delivery: deliveryName } = options;
   const tables = await TableReads.open(context);
@@ -55,6 +61,7 @@ export async function planImport(
   const fileOptions: ItemFileOptions = {
     ...options,
     job,
+    market,
     currency,
     decimals,
     userColumnMapping: options.column ?? new Map(),
@@ -77,21 +84,20 @@ export async function planImport(
     areItemsNew: options.similar === "new",
     comparesOverwritten: hasSafeDefaults,
     delivery,
-    // The import recognizes this market's own exports by the cluster's id.
-    market: context.config.cluster,
+    market,
     maxStock: context.maxQuantity,
     itemsMax: rulesOf(latestRules).itemsMax,
   };
   const plan = await planChanges(file, planOptions, lookup, locations);
 
   // 4. Ask the questions that depend on the changes.
-  if (plan.reliesOnNames) plan.findings.add(await optionColumnsQuestion(file));
+  if (plan.reliesOnNames) plan.findings.add(await optionColumnsQuestion(file, fileOptions));
   const lacksItems =
     plan.findings.problems[0]?.code === "unknown-item" && !Object.values(plan.totals).some(Boolean);
   if (lacksItems && !changesOnlyStock(job)) plan.findings.add(nameColumnQuestion(file));
   if (delivery && !earlierDelivery && hasSafeDefaults)
     plan.findings.addUrgent(unanswered(job, [await repetitionQuestion(tables, delivery)]));
-  return { file, plan, locations, delivery };
+  return { file, plan, locations, delivery, lookup, position: tables.position };
 }
 
 /** A note's name may be typed differently the second time, as in `Acme 142` and `Acme-142`. */

@@ -42,3 +42,23 @@ for (const [job, file, event, expected] of cases)
     const [second] = await outcome(newId ?? previewId);
     assert.match(second, newId ? /^imported/ : new RegExp(`^${first}$`));
   });
+
+for (const [job, heading, change] of [
+  ["edit", "price", "sku,price\nC,7"],
+  ["count", "counted", "sku,quantity\nC,7"],
+] as const)
+  test(`${job}: a refused preview names the rows that a colleague has changed, and none that was only ordered`, async (t) => {
+    const world = await startWorldForTest(t);
+    await importSuccessfully(
+      world,
+      "name,sku,price,quantity,requires shipping\nMug,M,5,26,yes\nCup,C,5,26,yes",
+    );
+    const file = `sku,${heading}\nM,9\nC,9`;
+    const { body } = await postImport(world, file, `?job=${job}&dryRun=true`);
+    await world.post("/orders", { lines: [{ name: "Mug", quantity: 2 }] });
+    await importSuccessfully(world, change, `?job=${job}`);
+    const query = `?job=${job}&preview=${Reflect.get(body.data, "previewId")}`;
+    const { error } = (await postImport(world, file, query)).body;
+    assert.match(error?.message ?? "", /these items have changed: "Cup" in line 3\./);
+    assert.deepEqual(Reflect.get(error ?? {}, "problems")[0].facts.lines, ["3"]);
+  });

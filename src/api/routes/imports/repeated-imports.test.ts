@@ -17,6 +17,7 @@ import {
   importSuccessfully,
   problemsWithDefaults,
   setStockQuery,
+  withAnswer,
 } from "./import.test-support.ts";
 
 /** Returns the imported items. They are the only ones with the topic "T". */
@@ -226,7 +227,8 @@ for (const heading of ["quantity", "quantity @ north"])
     assert.equal(body.error?.message, undefined);
     assert.equal((await world.post("/orders/1/cancel", { restock: false })).status, 200);
     assert.equal((await importSuccessfully(world, edited)).changed, 1);
-    assert.equal((await importSuccessfully(world, edited, "?answer=applied=yes")).changed, 0);
+    const again = await withAnswer(world, edited, "", "applied=yes");
+    assert.equal((await importSuccessfully(world, edited, again)).changed, 0);
     assert.deepEqual(await describeImportedItems(world), ["Jug: 9 at 5"]);
   });
 
@@ -236,8 +238,9 @@ test("an edited quantity that equals a delivery since the export is neither drop
   const edited = (await exportItemsText(world)).replace(/^(Jug,.*?),10,/m, "$1,15,");
   await importSuccessfully(world, "name,quantity\nJug,5", "?job=receive&delivery=Acme");
   assert.partialDeepStrictEqual(await problemsWithDefaults(world, edited), [{ code: "repeated-edit" }]);
-  await importSuccessfully(world, edited, "?answer=applied=no");
-  assert.match(await importErrorMessage(world, edited, "?answer=applied=no"), /adjusted by 10/);
+  const answered = await withAnswer(world, edited, "", "applied=no");
+  await importSuccessfully(world, edited, answered);
+  assert.match(await importErrorMessage(world, edited, answered), /adjusted by 10/);
   assert.equal((await allItems(world)).at(-1)?.quantity, 20);
 });
 

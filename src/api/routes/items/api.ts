@@ -98,7 +98,9 @@ export const api = featureApi({
       listItemsRoute,
       { decimal: csvStyleParameters.decimal, countSheet: countSheetParameter },
       (reads, renderer, options, market) =>
-        options.countSheet ? countSheet(reads, options) : exportItems(reads, renderer, options, market),
+        options.countSheet
+          ? countSheet(reads, options, market)
+          : exportItems(reads, renderer, options, market),
       allowOperators("read", "stock"),
       (options) =>
         options.countSheet && options.format !== "csv" ? malformed("countSheet needs format=csv") : undefined,

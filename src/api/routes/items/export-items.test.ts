@@ -30,8 +30,8 @@ test("a count sheet lists each shelf, keeps users' text as text, and comes back 
   t.after(() => client.close());
 
   const sheet = await client.exportCountSheet();
-  assert.ok(sheet.startsWith("\ufeffsku,name,location,counted,on hand at export\r\n"));
-  assert.deepEqual(sheet.split("\r\n").slice(-4), [
+  assert.ok(sheet.startsWith("\ufeffsku,name,location,counted,on hand at export,moment of export\r\n"));
+  assert.deepEqual(sheet.split(/,v1:\w+:\d+\r\n/).slice(-4), [
     "00424,'=Mug,default,,5",
     "00424,'=Mug,'@north,,5",
     ',"Cup; small",default,,0',
@@ -42,7 +42,7 @@ test("a count sheet lists each shelf, keeps users' text as text, and comes back 
     ["comma", 9],
   ] as const) {
     const filled = (await client.exportCountSheet({ decimal })).replace(
-      /(?<=[,;])(?=[,;]\d+\r\n)/g,
+      /(?<=[,;])(?=[,;]\d+[,;]v1:)/g,
       `${count}`,
     );
     const { body } = await world.get("/stocks/import?job=count&ask=true", { method: "POST", body: filled });

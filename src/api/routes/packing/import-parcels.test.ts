@@ -17,6 +17,8 @@ async function shopWithOrders(t: TestContext) {
     JSON.parse(await (await fetch(`${world.url}/to-ship/import${query}`, { method: "POST", body })).text());
   return {
     ok,
+    add,
+    post,
     send: async (body: string | Uint8Array, query = "") => (await post(body, query)).data,
     error: async (body: string | Uint8Array, query = ""): Promise<string> =>
       (await post(body, query)).error?.message ?? "none",
@@ -104,7 +106,7 @@ test("two tables that ship parts of one order at the same time end as they would
 });
 
 test("a label program's table is read, and the reply says how", async (t) => {
-  const { send, parcels } = await shopWithOrders(t);
+  const { post, send, parcels } = await shopWithOrders(t);
   const file = [
     "Order ID,Order - Number,Line 1,Quantity,Tracking,Shipment - Tracking Number,Status,Insured",
     "70001,0.0,1 High St,2,https://x.example/A1,A1,Shipped,yes",
@@ -115,11 +117,18 @@ test("a label program's table is read, and the reply says how", async (t) => {
     "70004,3,4 High St,2,https://x.example/D2,D2,Cancelled,no",
     "Total,,,12,,,,",
   ].join("\n");
-  const { warnings, problems, ...summary } = await send(file, "?column=order=2&column=tracking=6");
-  assert.deepEqual(await parcels(), ["A1", "B1", "", ""]);
+  const query = "?column=order=2&column=tracking=6";
+  const [question] = (await post(file, query)).error.problems;
+  assert.match(question.problem, /order 1, "Status" is "On hold", which is not understood/);
+  assert.deepEqual(await parcels(), ["", "", "", ""]);
+  const { warnings, problems, ...summary } = await send(
+    file,
+    `${query}&answer=${question.choices[1].answer}`,
+  );
+  assert.deepEqual(await parcels(), ["A1", "", "", ""]);
   assert.partialDeepStrictEqual(summary, {
-    shipped: 2,
-    skipped: 4,
+    shipped: 1,
+    skipped: 5,
     columns: {
       order: "Order - Number",
       tracking: "Shipment - Tracking Number",
@@ -132,7 +141,7 @@ test("a label program's table is read, and the reply says how", async (t) => {
     JSON.stringify(problems),
     /^\[\{"line":4,"problem":"The quantity is not[^\]]*\],"order":2\}\]$/,
   );
-  assert.match(JSON.stringify(warnings), /On hold.*not understood.*skipped.*Void.*skipped.*Cancelled/);
+  assert.match(JSON.stringify(warnings), /skipped.*On hold.*skipped.*Void.*skipped.*Cancelled/);
 });
 
 test("a flag or a date of voiding, or no under Shipped, keeps a parcel from shipping", async (t) => {
@@ -143,10 +152,48 @@ test("a flag or a date of voiding, or no under Shipped, keeps a parcel from ship
   assert.deepEqual(await parcels(), ["", "", "", "D1"]);
 });
 
-test("a table that names items, but no lines or quantities, warns that whole orders ship", async (t) => {
-  const { send } = await shopWithOrders(t);
-  const { warnings } = await send("order,SKU,tracking\n0,LP,A1");
-  assert.match(warnings[0].warning, /"SKU" was not read, so each parcel has all/);
+test("rows that name only some of an order's items are asked about, under any heading", async (t) => {
+  const { ok, add, send } = await shopWithOrders(t);
+  await add("Cup", { quantity: 50, requiresShipping: true, sku: "C-1" });
+  const linesOf = async (order: number) =>
+    ((await ok(`GET /orders/${order}`)).fulfillments ?? []).map(
+      ({ lines }: { lines: object[] }) => lines.length,
+    );
+  assert.equal((await send("order,SKU,tracking\n0,LP,A1")).shipped, 1, "a download needs no row");
+  for (const [heading, cells, answer, expected] of [
+    ["SKU", ["C-1"], "named", [1]],
+    ["Ware", ["cup"], "named", [1]],
+    ["SKU", ["a supplier's code"], "whole", [2]],
+    ["SKU", ["C-1", "LP"], "named", [1, 1]],
+  ] as const) {
+    const { number } = await ok("POST /orders", bodyWithLines({ LP: 2, Cup: 1 }));
+    const file = [`order,${heading},tracking`, ...cells.map((cell, i) => `${number},${cell},T${i}`)].join(
+      "\n",
+    );
+    assert.partialDeepStrictEqual(await send(file), {
+      shipped: 0,
+      problems: [{ code: "unnamed-items", order: number }],
+    });
+    assert.deepEqual(await linesOf(number), []);
+    for (const query of [`?answer=items=${answer}`, ""]) {
+      assert.deepEqual((await send(file, query)).problems, []);
+      assert.deepEqual(await linesOf(number), expected);
+    }
+  }
+  const { number } = await ok("POST /orders", bodyWithLines({ LP: 2, Cup: 1 }));
+  assert.equal((await send(`order,SKU,tracking\n${number},LP,T1\n${number},C-1,T1`)).shipped, 1);
+});
+
+test("a label that is listed again as void is replaced by the next, under any heading", async (t) => {
+  const { post, send, parcels } = await shopWithOrders(t);
+  await send("order,tracking,Void Indicator\n0,A1,N\n0,A1,Y\n0,A2,N");
+  const file = "order,tracking,Iptal\n1,B1,\n1,B1,E\n1,B2,";
+  assert.partialDeepStrictEqual((await post(file)).error.problems, [
+    { code: "which-columns", facts: { columns: [{ heading: "Iptal", mayBe: "status" }] } },
+  ]);
+  const [{ choices }] = (await post(file, "?column=status=Iptal")).error.problems;
+  await send(file, `?column=status=Iptal&answer=${choices[1].answer}`);
+  assert.deepEqual(await parcels(), ["A2", "B2", "", ""]);
 });
 
 test("of a workbook with several sheets of parcels, only the chosen one is read", async (t) => {

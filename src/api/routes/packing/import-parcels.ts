@@ -57,6 +57,7 @@ export async function importParcels(call: ImportCall, bytes: Uint8Array): Promis
   const results = await shipOrders(call, reads, file);
   const outcomes = results.flatMap((each) => each.outcomes);
   for (const warning of [...file.fileWarnings, ...rowWarnings.warnings()]) findings.add(warning);
+  const orderByLine = new Map<unknown, number>(rows.map(({ fileLine, order }) => [fileLine, order]));
   const summary = {
     dryRun: query.dryRun ?? false,
     shipped: outcomes.filter((each) => each === "shipped").length,
@@ -64,8 +65,8 @@ export async function importParcels(call: ImportCall, bytes: Uint8Array): Promis
     unchanged: outcomes.filter((each) => each === "unchanged").length,
     skipped: file.skipped,
     partial: results.filter(({ isPartial }) => isPartial).map(({ order }) => order),
-    problems: results.flatMap(({ order, outcomes }) =>
-      outcomes.flatMap((each) => (each instanceof Finding ? { ...findingToProblemJson(each), order } : [])),
+    problems: [...outcomes.filter((each) => each instanceof Finding), ...file.rowQuestions.take()].map(
+      (found) => ({ ...findingToProblemJson(found), order: orderByLine.get(found.details.line) }),
     ),
     warnings: findings.warnings.map(findingToWarningJson),
     ...file.howRead,

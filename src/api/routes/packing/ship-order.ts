@@ -17,10 +17,10 @@ import type { ParcelField } from "../../../imports/interpret/parcels/parcel-colu
 import type { ParcelFile } from "../../../imports/interpret/parcels/parcel-file.ts";
 import type { ParcelRow } from "../../../imports/interpret/parcels/parcel-row.ts";
 import type { ColumnAnswers } from "../../../imports/map/column-answers.ts";
-import { findMisnumberedRow } from "../../../imports/match/parcels/misnumbered-row.ts";
+import { findMisnumberedRow, readLineNames } from "../../../imports/match/parcels/named-lines.ts";
 import { isPickListCurrent, type ListedParts } from "../../../imports/match/parcels/pick-list.ts";
 import type { ImportedParcel } from "../../../imports/match/parcels/recorded-parcels.ts";
-import { lacksUnshippedUnits, type ParcelPlan, planParcel } from "../../../imports/plan/parcel-plan.ts";
+import { lacksUnshippedUnits, planParcel } from "../../../imports/plan/parcel-plan.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { revisionsOf } from "../../../market/changes/order-revision.ts";
 import { packingOrder } from "../../../market/changes/packing-order.ts";
@@ -85,7 +85,7 @@ const progressOf = (state: OrderState, restOfPickList: ListedParts) => ({
 export async function shipOrder(
   call: ImportCall,
   reads: TableReads,
-  file: ParcelFile,
+  { allRowsByOrder, rowQuestions: questions }: ParcelFile,
   { order, rows, state }: OrderWithRows,
   pickList: ListedParts,
 ): Promise<OrderResult> {
@@ -97,12 +97,13 @@ export async function shipOrder(
   const trackingTexts = {
     tableTexts: new Set(rowsByText.keys()),
     // `allRowsByOrder` also has the rows of voided shipping labels, which `rows` lacks.
-    tableTextsIncludingVoided: new Set(file.allRowsByOrder.get(order)?.map(({ tracking }) => tracking)),
+    tableTextsIncludingVoided: new Set(allRowsByOrder.get(order)?.map(({ tracking }) => tracking)),
   };
   const { answer: answers = new Map() } = call.query;
   let progress = state && progressOf(state, pickList);
+  const lineNames = state ? await readLineNames(reads, state.order, rows) : [];
   // If a row has the number of one order line but names the item of another, all parcels of the order fail.
-  const misnumberedRowError = state && (await findMisnumberedRow(reads, state.order, rows));
+  const misnumberedRowError = findMisnumberedRow(lineNames, rows);
   const outcomes: ParcelOutcome[] = [];
   const waiting = [...rowsByText.values()];
   for (let parcelRows = waiting.shift(); parcelRows !== undefined; parcelRows = waiting.shift()) {
@@ -111,10 +112,19 @@ export async function shipOrder(
       const { orders } = await new StockPicker(await TableReads.open(call.context)).pick([progress.state]);
       progress = { ...progress, restOfPickList: orders[0]?.parts ?? [] };
     }
-    let result: ParcelPlan | Refusal | Finding;
+    let result: ReturnType<typeof planParcel>;
     if (progress === undefined) result = { reason: "order-not-found", order };
     else if (misnumberedRowError) result = misnumberedRowError;
-    else result = await shipParcel(call, { ...progress, ...trackingTexts, answers, rows: parcelRows });
+    else
+      result = await shipParcel(call, {
+        ...progress,
+        ...trackingTexts,
+        answers,
+        questions,
+        lineNames,
+        rows: parcelRows,
+      });
+    if (result === "waits") continue;
     const { fileLine } = parcelRows[0] as ParcelRow;
     if (result instanceof Finding) outcomes.push(result.at(fileLine));
     else if ("reason" in result && result.reason === "order-changed") {
@@ -140,9 +150,9 @@ export async function shipOrder(
 async function shipParcel(
   { context, http, query }: ImportCall,
   parcel: ImportedParcel,
-): Promise<ParcelPlan | Refusal | Finding> {
+): Promise<ReturnType<typeof planParcel>> {
   const plan = planParcel(parcel);
-  if (plan instanceof Finding || "reason" in plan) return plan;
+  if (plan === "waits" || plan instanceof Finding || "reason" in plan) return plan;
   if (query.dryRun) return plan;
   const command = { ...plan.command, ifRevision: revisionsOf(parcel.state).length };
   const by = actorForCommands(context, http);

@@ -72,6 +72,16 @@ export const nameKey = (name: string): string => foldName(comparableText(name));
 const fingerprint = (text: string | undefined): string =>
   text === undefined ? "0" : hash128(Buffer.from(comparableText(text)))[0].toString(36);
 
+/** Builds a count sheet's cell `moment of export`, which has a market and a position in its log. */
+export const formatMoment = (market: string, position: number | ""): string =>
+  `v1:${fingerprint(market)}:${position}`;
+
+/** Returns a reader of such cells. The position is "unknown" unless the cell names one of this market. */
+export function momentReader(market: string): (cell: string) => number | "unknown" {
+  const pattern = new RegExp(`^${formatMoment(market, "")}(\\d{1,15})$`);
+  return (cell) => (pattern.test(cell) ? Number(cell.replace(pattern, "$1")) : "unknown");
+}
+
 /** Builds an item's `as exported` cell. `market` identifies the market. */
 export function formatExportedCell(item: ItemRow, market: string): string {
   const { id, priceMinor, terms, links, places: locationStocks } = item;

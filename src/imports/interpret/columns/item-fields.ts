@@ -12,10 +12,10 @@ import { headingCharactersMax, normalizeHeading, remarkPattern } from "../../map
 export type ItemField = TermName | keyof typeof headingLists;
 
 /**
- * The cell texts of one row, by item field. An empty cell gives "". A field without a column is absent. `published` has
- * no column: it is "yes" if a status such as `Visible` says so (restrictions.ts).
+ * The cell texts of one row, by item field. An empty cell gives "". A field without a column is absent. `published` and
+ * `restriction` have no column: restrictions.ts sets them from a status such as `Visible`.
  */
-export type FieldTexts = Partial<Record<ItemField | "published", string>>;
+export type FieldTexts = Partial<Record<ItemField | "published" | "restriction", string>>;
 
 /** The terms whose value is an integer, such as `maxPerOrder`. */
 const integerTerms = termsWith("kind", "count");

@@ -53,6 +53,8 @@ export interface ItemFileRow extends RowIdentity {
   readonly terms?: Readonly<Partial<Record<TermName, string>>>;
   /** Set if the row calls the item published, and does not hide it. */
   readonly isPublished?: true;
+  /** A heading and its cell that may restrict selling, but set no term, such as `Members only: yes`. */
+  readonly restriction?: string;
   /** The item's state when Bazaar exported the file, parsed from the column `as exported`. */
   readonly exported?: ExportedItem;
 
@@ -78,8 +80,13 @@ export interface RowStock {
   readonly lacksLocation?: true;
   /** The sold but unshipped units that the exporting shop has already deducted from `quantity`. */
   readonly deductedByShop?: number;
-  /** In Bazaar's count sheet, the units that were on hand when it was exported. */
-  readonly onHandAtExport?: number | undefined;
+  readonly atExport?: ExportRecord | undefined;
+}
+
+/** What Bazaar's count sheet records of its export, unless staff have deleted it: the units, and the log's position. */
+interface ExportRecord {
+  readonly onHand: number | undefined;
+  readonly position: number | "unknown" | undefined;
 }
 
 export const rowQuantities = ({ stocks = [] }: ItemFileRow): readonly RowStock[] => stocks;

@@ -21,17 +21,18 @@ export type QuantityMeaning = "onHand" | "available" | "exported";
  */
 export const readOnlyStockHeadings = ["committed read-only", "on hand read-only"] as const;
 
-export const onHandAtExportHeading = "on hand at export";
+/** The columns in which Bazaar's count sheet records the units on hand, and the moment of its export. */
+export const exportRecordHeadings: readonly string[] = ["on hand at export", "moment of export"];
 
 /** The headings of the count sheet that Bazaar exports. */
-export const countSheetHeadings = ["sku", "name", "location", "counted", onHandAtExportHeading] as const;
+export const countSheetHeadings = ["sku", "name", "location", "counted", ...exportRecordHeadings];
 
-const withoutOnHand = (headings: readonly string[]): string =>
-  headings.filter((one) => one !== onHandAtExportHeading).join();
+const withoutRecord = (headings: readonly string[]): string =>
+  headings.filter((one) => !exportRecordHeadings.includes(one)).join();
 
 /** Staff may delete the column of the units on hand, to count without seeing them. */
 export const isCountSheet = (headings: readonly string[]): boolean =>
-  withoutOnHand(headings) === withoutOnHand(countSheetHeadings);
+  withoutRecord(headings) === withoutRecord(countSheetHeadings);
 
 const onHandHeadingPattern = /[oi]n ?hand|physical|counted|gezählt/;
 const availableHeadingPattern = /avail|sellable|salable|\bfree\b|lieferbar|verfügbar|dispon[ií]|beschikbaar/;

@@ -104,6 +104,7 @@ export function readItemRow(
     ...(uses !== undefined && { uses: readPairs(uses) }),
     ...(Object.keys(terms).length > 0 && { terms }),
     ...(cells.published && !terms.hidden && { isPublished: true }),
+    ...(cells.restriction && { restriction: cells.restriction }),
     ...(exported && { exported }),
   };
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openItemFile } from "../item-file.ts";
-import { collectRows, summarizeFile, testJob } from "../read-file.test-support.ts";
+import { collectRows, testJob } from "../read-file.test-support.ts";
 
 async function importedSaleTerms(text: string): Promise<readonly unknown[]> {
   const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2, job: testJob() });
@@ -36,7 +36,7 @@ test("a selling restriction in a Shopify or WooCommerce product row applies to a
   ]);
 });
 
-test("a selling restriction that the import cannot apply, such as a minimum order quantity, causes a warning for its rows", async () => {
+test("a selling restriction that the import cannot apply, such as a minimum order quantity, is noted in its rows", async () => {
   const userColumnMapping = new Map([["retired", []]] as const);
   for (const [heading, free, cell] of [
     ["active", "1", "0"],
@@ -44,10 +44,10 @@ test("a selling restriction that the import cannot apply, such as a minimum orde
     ["Minimum order quantity", "1", "6"],
     ["max_cart_qty", "0", "2"],
   ]) {
-    const { rows, warnings } = await summarizeFile(`name,${heading}\nA,${free}\nB,${cell}`, {
-      userColumnMapping,
-    });
-    assert.deepEqual(rows, ["A", "B"]);
-    assert.match(warnings.join(), /^3: .* may restrict selling/, heading);
+    const options = { currency: "USD", decimals: 2, job: testJob(), userColumnMapping };
+    const file = await openItemFile(Buffer.from(`name,${heading}\nA,${free}\nB,${cell}`), options);
+    assert.ok(!Array.isArray(file));
+    const restrictions = (await collectRows(file)).map((row) => "name" in row && row.restriction);
+    assert.deepEqual(restrictions, [undefined, `${heading}: ${cell}`]);
   }
 });

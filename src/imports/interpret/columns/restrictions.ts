@@ -1,10 +1,10 @@
 /**
  * The columns with which other shop systems restrict selling, such as `active` or `Status`. A restriction is applied,
- * or else reported. A *draft* is an item that is both retired and hidden.
+ * or else asked about. A *draft* is an item that is both retired and hidden.
  */
 
 import { saysNoPattern, saysYesPattern } from "../../cells/cell-text.ts";
-import { finding } from "../../findings/finding.ts";
+import { type Finding, finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/finding-list.ts";
 import { headingKey } from "../../map/heading-key.ts";
 import { columnRemedy, type FieldTexts, type UserColumnMapping } from "./item-fields.ts";
@@ -42,13 +42,14 @@ const availabilityHeadings =
 const minimumHeadings =
   /^min.*(?:order|purchase|cart|sale)|^minimalquantity|^moq$|mindestbestell|^qtyincrements/;
 const limitHeadings =
-  /^max.*(?:order|purchase|cart|sale|customer|qty|quantity)|^limit|(?:order|purchase)limit|restrict|membersonly|minimumage|^(?:is)?hidden$|^preorder(?:enabled)?$|(?:release|launch|available)date|dateavailable/;
+  /^max.*(?:order|purchase|cart|sale|customer|qty|quantity)|^limit|(?:order|purchase)limit|restrict|membersonly|minimumage|^preorder(?:enabled)?$|(?:release|launch|available)date|dateavailable/;
 
 /** The first rule whose heading matches applies. */
 const rules: readonly (readonly [heading: RegExp, free: RegExp, restricts?: RegExp, sets?: Fields])[] = [
   [named(activeHeadings), onSale, offSale, draft],
-  [named("(?:available)?forsale|sellable|allowpurchases"), onSale, offSale, ["retired"]],
+  [named("(?:available)?forsale|availablefororder|sellable|allowpurchases"), onSale, offSale, ["retired"]],
   [named("discontinued|notforsale|gesperrt"), saysNoPattern, saysYesPattern, ["retired"]],
+  [named("hidden"), saysNoPattern, saysYesPattern, ["hidden"]],
   [named(`${offSaleWords}|inaktiv`), saysNoPattern, saysYesPattern, draft],
   [named("(?:post)?status|statut"), onSale, new RegExp(`^(?:${offSaleWords}|pending|hidden)$`, "i"), draft],
   [named(individualHeadings), saysNoPattern, saysYesPattern, ["maxPerOrder"]],
@@ -68,27 +69,31 @@ export const findRestrictions = (headings: string[], answers: UserColumnMapping)
     return free ? { columnIndex, heading: heading.slice(0, 100), free, restricts, sets } : [];
   });
 
-/** Overrides the row's cells. With `mayPublish`, a column that could make the item a draft also says that it is none. */
+export const unappliedWarning = (heading: string): Finding =>
+  finding.restriction`${{ heading }} is not applied, and changes no terms of sale.`;
+
+/**
+ * Overrides the row's cells. In a shop's export, a column that could make the item a draft also says that it is none,
+ * and the other columns are known to leave the item on sale.
+ */
 export function applyRestrictions(
   record: readonly string[],
   restrictions: readonly RestrictionColumn[],
   { cells, warn }: { readonly cells: FieldTexts; readonly warn: AddRowWarning },
-  mayPublish: boolean,
+  isShopExport: boolean,
 ): void {
   for (const { columnIndex, heading, free, restricts, sets } of restrictions) {
     const [cell, [first]] = [record[columnIndex], sets];
     if (!cell) continue;
     if (free.test(cell)) {
-      if (mayPublish && draft.every((field) => sets.includes(field))) cells.published = "yes";
+      if (isShopExport && draft.every((field) => sets.includes(field))) cells.published = "yes";
     } else if (first && restricts?.test(cell)) {
       for (const field of sets) cells[field] = field === "maxPerOrder" ? "1" : "yes";
       const effect = sets.map((field) => effects[field]).join(" and ");
       warn(
         finding.restriction`The item is ${effect} because of ${{ heading }}. To prevent that, use ${columnRemedy(first, "")}.`,
       );
-    } else
-      warn(
-        finding.restriction`${{ heading }} may restrict selling, but is not applied. Check the item's terms of sale after the import.`,
-      );
+    } else if (isShopExport && !sets.includes("retired")) warn(unappliedWarning(heading));
+    else cells.restriction ||= `${heading}: ${cell.slice(0, 100)}`;
   }
 }

@@ -11,7 +11,8 @@ import type { Vocabulary } from "../../map/mapping.ts";
 /**
  * The headings of each field, as `headingKey` normalizes them: `Order No.` is `orderno`. Those of the second pattern are
  * ignored beside one of the first: `Tracking 2` is a second parcel's number, and `Item quantity` is what was ordered.
- * `parts` is the column of Bazaar's own export that says where the units are picked.
+ * `parts` is the column of Bazaar's own export that says where the units are picked. `statusRules` has the headings of
+ * statuses.
  */
 const headingPatterns = {
   order: [/^(?:order(?:number|no|nr|id)?|bestell(?:nummer|nr))\d*$/],
@@ -23,14 +24,15 @@ const headingPatterns = {
   parts: [/^parts$/],
   line: [/^line$/],
   quantity: [/^(?:shipped)?(?:quantity|qty)(?:shipped)?\d*$/, /^item(?:quantity|qty)(?:shipped)?\d*$/],
-} as const;
+  status: [],
+} as const satisfies Record<string, readonly RegExp[]>;
 export type ParcelField = keyof typeof headingPatterns;
 
 const allParcelFields = Object.keys(headingPatterns) as ParcelField[];
 
 export const parcelFields: FieldList<ParcelField> = {
   all: allParcelFields,
-  repeatable: [],
+  repeatable: ["status"],
   nameOf: (field) => field,
   find: (name) => allParcelFields.find((field) => field === name.trim().toLowerCase()),
 };
@@ -41,7 +43,10 @@ export const parcelVocabulary: Vocabulary<ParcelField> = {
   meaningOf(heading) {
     const key = headingKey(heading);
     return allParcelFields
-      .map((field) => ({ field, rank: headingPatterns[field].findIndex((pattern) => pattern.test(key)) }))
+      .map((field) => ({
+        field,
+        rank: headingPatterns[field].findIndex((pattern: RegExp) => pattern.test(key)),
+      }))
       .find(({ rank }) => rank >= 0);
   },
 };
@@ -54,14 +59,14 @@ const wholeCellPattern = (words: string): RegExp =>
   new RegExp(`^(?:(?:label|shipment|order)[ _])?(?:${words})$`, "i");
 
 /**
- * One rule for each kind of status column. `stops` is tested first, and a cell that matches it skips its parcel. Every
- * other parcel is shipped, but with a warning if its cell has a text that does not match `harmless`.
+ * One rule for each kind of status column. `stops` is tested first, and a cell that matches it skips its parcel. The user
+ * is asked about any other text that does not match `harmless`.
  */
 const statusRules = [
   {
     heading: /^(?:order|shipment|shipping|label|tracking|fulfill?ment|financial|payment)?statu[st]$/,
     harmless: wholeCellPattern(
-      "ok|success|active|created|printed|purchased|paid|packed|sent|shipped|dispatched|(?:un)?fulfilled|completed?|(?:in|pre)[ _-]?transit|delivered|versendet",
+      "ok|success|active|created|printed|purchased|paid|partially[ _]refunded|packed|sent|shipped|dispatched|(?:un)?fulfilled|completed?|(?:in|pre)[ _-]?transit|delivered|versendet",
     ),
     // A partial refund and a failed attempt to deliver do not stop a parcel.
     stops: new RegExp(
@@ -70,8 +75,8 @@ const statusRules = [
     ),
   },
   // Under `Refund status` or `Delivery status`, `rejected` and `failed` describe the refund or the delivery, and the
-  // parcel has still left. So `stops` has fewer words than `voidWords`. Only a cell that starts with `partial` causes a
-  // warning.
+  // parcel has still left. So `stops` has fewer words than `voidWords`. Only a cell that starts with `partial` raises a
+  // question.
   {
     heading: /^(?:refund|delivery)status$/,
     harmless: /^(?!partial)/i,
@@ -79,7 +84,9 @@ const statusRules = [
   },
   // A column such as `Voided` or `Cancelled at` stops a parcel with a yes, one of the `voidWords`, or a date.
   {
-    heading: new RegExp(`^(?:order|shipment|label)?(?:is)?(?:${voidWords}|returnlabel)(?:flag|date|at|on)?$`),
+    heading: new RegExp(
+      `^(?:order|shipment|label)?(?:is)?(?:${voidWords}|returnlabel)(?:flag|indicator|date|at|on)?$`,
+    ),
     harmless: saysNoPattern,
     stops: new RegExp(`${saysYesPattern.source}|^(?:${voidWords})$|^\\d+[-./]\\d+[-./]\\d`, "i"),
   },
@@ -89,9 +96,13 @@ const statusRules = [
 
 export type StatusColumn = (typeof statusRules)[number] & { readonly columnIndex: number };
 
-export const findStatusColumns = (headings: readonly string[]): readonly StatusColumn[] =>
-  headings.flatMap((heading, columnIndex) =>
-    statusRules
-      .filter((rule) => rule.heading.test(headingKey(heading)))
-      .map((rule) => ({ ...rule, columnIndex })),
-  );
+/** A column that the user has `named` as a status follows the first rule, unless its heading has another. */
+export const findStatusColumns = (
+  headings: readonly string[],
+  named: readonly number[] = [],
+): readonly StatusColumn[] =>
+  headings.flatMap((heading, columnIndex) => {
+    const known = statusRules.find((rule) => rule.heading.test(headingKey(heading)));
+    const rule = known ?? (named.includes(columnIndex) ? statusRules[0] : undefined);
+    return rule ? { ...rule, columnIndex } : [];
+  });

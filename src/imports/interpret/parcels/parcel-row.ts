@@ -6,6 +6,7 @@
  * with its quantity.
  */
 
+import { formatHash, hash128 } from "../../../lib/hash128.ts";
 import { type OrderNumber, orderNumber } from "../../../lib/units.ts";
 import { textProblem } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
@@ -13,8 +14,9 @@ import { cellText, formulaProblem, saysNoPattern } from "../../cells/cell-text.t
 import { readInteger, unambiguousNumber } from "../../cells/numbers.ts";
 import { isCorruptedCode } from "../../cells/spoiled-codes.ts";
 import type { TableRecord } from "../../cells/table-records.ts";
-import { type Finding, finding, phrase } from "../../findings/finding.ts";
+import { type Finding, finding, type Phrase, phrase } from "../../findings/finding.ts";
 import type { WarningCollector } from "../../findings/finding-list.ts";
+import type { RowQuestions } from "../../findings/row-questions.ts";
 import { recordProblem } from "../../read/data-records.ts";
 import type { HeadingRow } from "../../read/heading-row.ts";
 import { type ParcelField, type StatusColumn, voidWords } from "./parcel-columns.ts";
@@ -28,8 +30,10 @@ export interface ParcelRow {
   readonly parts?: string;
   /** `line` is the index of an order line. A row without this field covers all of the order's unshipped units. */
   readonly lineAndQuantity?: { readonly line: number; readonly quantity: number };
-  /** The item names and skus in the row, for checking that `lineAndQuantity.line` is the intended line. */
+  /** The cells under headings such as `SKU` or `Item`. */
   readonly items?: readonly string[];
+  /** In a row without a line or a quantity, the cells that are not read. They may name items too. */
+  readonly otherCells?: readonly string[];
   /** The quantity of a row that names no order line. It must agree with the order's unshipped units. */
   readonly statedQuantity?: number;
   /** Whether a status column says that the parcel is not shipped, as for a canceled label. */
@@ -43,7 +47,9 @@ interface ParcelTable {
   readonly statuses: readonly StatusColumn[];
   /** The indexes of the columns with an item's name or sku. */
   readonly itemColumns: readonly number[];
+  readonly unreadColumns: readonly number[];
   readonly rowWarnings: WarningCollector;
+  readonly questions: RowQuestions;
 }
 
 /** Matches what people, programs and look-up formulas write if there is no label. */
@@ -89,9 +95,14 @@ export function readParcelRow(record: TableRecord, table: ParcelTable): ParcelRo
     const problem = textProblem(text);
     if (problem !== undefined) return finding.invalidValue`${field} ${problem}`;
   }
-  const isStopped = isStoppedByStatus(record, table);
+  const isStopped = isStoppedByStatus(record, `order ${order}`, table);
   const row = { fileLine, order: orderNumber(order), ...texts, isStopped };
-  if (isStopped || (cell("line") === "" && cell("quantity") === "")) return row;
+  if (isStopped) return row;
+  const textsAt = (indexes: readonly number[]) =>
+    indexes.flatMap((i) => cellText(cells[i] ?? "").trim() || []);
+  const items = textsAt(table.itemColumns);
+  if (cell("line") === "" && cell("quantity") === "")
+    return { ...row, items, otherCells: textsAt(table.unreadColumns) };
   const [orderLine, quantity] = [readInteger(number("line")), readInteger(number("quantity"))];
   if (cell("line") === "" && quantity !== undefined) return { ...row, statedQuantity: quantity };
   if (orderLine === undefined || quantity === undefined)
@@ -101,20 +112,28 @@ export function readParcelRow(record: TableRecord, table: ParcelTable): ParcelRo
     return finding.invalidValue`line must be an integer from 0 to ${linesPerOrder - 1}; got ${orderLine}`;
   if (quantity < 1 || quantity > quantityMax)
     return finding.invalidValue`quantity must be an integer from 1 to ${quantityMax.toLocaleString("en-US")}; got ${quantity}`;
-  const items = table.itemColumns.map((i) => cellText(cells[i] ?? "").trim()).filter((item) => item !== "");
   return { ...row, lineAndQuantity: { line: orderLine, quantity }, parts: cell("parts"), items };
 }
 
-/** Returns whether a status cell stops the row's parcel. Adds a warning if one does, or if a status is unknown. */
-function isStoppedByStatus({ line, cells }: TableRecord, table: ParcelTable): boolean {
+const statusLabels = { ship: "The parcel leaves", skip: "Leave the parcel out" };
+
+/** Returns whether a status cell stops the row's parcel. Each text that is not understood is a question of its own. */
+function isStoppedByStatus({ line, cells }: TableRecord, name: string, table: ParcelTable): boolean {
   const statuses = table.statuses.map((rule) => ({ ...rule, cell: cellText(cells[rule.columnIndex] ?? "") }));
-  const stopping = statuses.find(({ stops, cell }) => stops.test(cell));
-  const reported = stopping ?? statuses.find(({ harmless, cell }) => cell !== "" && !harmless.test(cell));
-  if (reported === undefined) return false;
-  const cause = phrase`${{ heading: table.header.headings[reported.columnIndex] }} is ${{ cell: reported.cell }}`;
-  const warning = stopping
-    ? finding.skippedRow`The parcel is skipped, because ${cause}. If it was recorded before, undo that on the order's page.`
-    : finding.unknownStatus`${cause}, which is not understood. Check that the parcel really leaves.`;
-  table.rowWarnings.add(line, warning);
+  const describe = ({ columnIndex, cell }: (typeof statuses)[number]): Phrase =>
+    phrase`${{ heading: table.header.headings[columnIndex] || `Column ${columnIndex + 1}` }} is ${{ cell }}`;
+  const isStoppedByUser = (status: (typeof statuses)[number]): boolean => {
+    if (status.cell === "" || status.harmless.test(status.cell)) return false;
+    const id = `status-${formatHash(hash128(Buffer.from(`${status.columnIndex} ${status.cell}`))).slice(0, 8)}`;
+    const word = () =>
+      finding.unknownStatus`For ${name}, ${describe(status)}, which is not understood. Does this parcel leave?`;
+    return table.questions.ask(id, { line, name }, statusLabels, word) === "skip";
+  };
+  const stopping = statuses.find(({ stops, cell }) => stops.test(cell)) ?? statuses.find(isStoppedByUser);
+  if (stopping)
+    table.rowWarnings.add(
+      line,
+      finding.skippedRow`The parcel is skipped, because ${describe(stopping)}. If it was recorded before, undo that on the order's page.`,
+    );
   return stopping !== undefined;
 }

@@ -171,7 +171,7 @@ function roleOf({ cells, hasOwnRow, tracking }: Product, variants: Variant[], { 
 }
 
 const commonFields = ["description", "category", "currency"] as const;
-const termFields = [...productTermNames, "published"] as const;
+const termFields = [...productTermNames, "published", "restriction"] as const;
 
 function variantItem(row: ShopRow, product: Product, layout: RowLayout): ShopItem {
   const { id, role, hasOwnRow, optionNames } = product;

@@ -30,11 +30,14 @@ const optionKeys = new Set([...knownColumns.flat(), ...typedHeadings].map(headin
 
 export const isOptionHeading = (heading: string): boolean => optionKeys.has(headingKey(heading));
 
+export const hasTypedOptions = (heading: string): boolean =>
+  typedHeadings.map(headingKey).includes(headingKey(heading));
+
 /** Only this many characters of a cell with several options are parsed. */
 export const optionCharactersMax = 1_000;
 
 /** Parses `name=value` pairs, or one value of at most two words. */
-function parseTyped(whole: string): readonly Pair[] {
+export function parseTyped(whole: string): readonly Pair[] {
   const cell = whole.slice(0, optionCharactersMax);
   if (cell.includes("=")) return readPairs(cell).filter(({ name, value }) => name !== "" && value !== "");
   return /^[^\s,;|]+(?:\s[^\s,;|]+)?$/.test(cell) ? [{ name: "Option", value: cell }] : [];
@@ -62,11 +65,11 @@ export function mappedOptions(
   mapped: readonly number[],
   headings: readonly string[],
   indexOf: ColumnFinder,
-): OptionLayout & { readonly typed: readonly string[] } {
+): OptionLayout {
   const isMapped = (heading: string): boolean => mapped.includes(indexOf(heading) ?? -1);
   const known = knownColumns.filter(([, value]) => isMapped(value));
   const typed = typedHeadings.filter(isMapped);
   const covered = [...known.flat(), ...typed].map(indexOf);
   const others = mapped.filter((i) => !covered.includes(i)).map((i) => ["", headings[i] ?? ""] as const);
-  return { ...optionsIn([...known, ...others], typed), typed };
+  return optionsIn([...known, ...others], typed);
 }

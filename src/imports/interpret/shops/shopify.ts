@@ -14,9 +14,25 @@ function createReader(): ShopReader {
   const handleOf = ({ cell, cells }: ShopRow): string => cell("Handle", "URL handle") || cells.name || "";
   return {
     scan(row) {
-      const { name, description = "", category = "", retired = "", hidden, published = "" } = row.cells;
+      const {
+        name,
+        description = "",
+        category = "",
+        retired = "",
+        hidden,
+        published = "",
+        restriction = "",
+      } = row.cells;
       if (!name || products.has(handleOf(row))) return;
-      const shared = { name, description, category, retired, published, ...(hidden && { hidden }) };
+      const shared = {
+        name,
+        description,
+        category,
+        retired,
+        published,
+        restriction,
+        ...(hidden && { hidden }),
+      };
       products.set(handleOf(row), { shared, optionNames: [1, 2, 3].map((n) => row.cell(`Option${n} Name`)) });
     },
     read(row) {

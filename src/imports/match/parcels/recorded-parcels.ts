@@ -12,6 +12,7 @@ import { eventsOfKind, type LineQuantities } from "../../../market/tables/order-
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
 import type { Answers } from "../../findings/job.ts";
+import type { RowQuestions } from "../../findings/row-questions.ts";
 import type { ParcelRow } from "../../interpret/parcels/parcel-row.ts";
 import { type ListedParts, partsOfRow } from "./pick-list.ts";
 
@@ -26,6 +27,9 @@ export interface ImportedParcel {
   readonly tableTexts: ReadonlySet<string>;
   readonly tableTextsIncludingVoided: ReadonlySet<string>;
   readonly answers: Answers;
+  readonly questions: RowQuestions;
+  /** For each line of the order, its item's folded names and skus. Empty if the order has only one line. */
+  readonly lineNames: readonly (readonly string[])[];
 }
 
 export type Parcel = ReturnType<typeof activeFulfillments>[number];

@@ -1,0 +1,41 @@
+/** A `previewId` has the digest of the planned changes, and then the log position at which they were planned. */
+
+import { type Finding, finding, phrase } from "../../../imports/findings/finding.ts";
+import { importLimits } from "../../../imports/findings/limits.ts";
+import type { PlannedImport } from "./plan-import.ts";
+
+export const previewIdOf = ({ plan, position }: PlannedImport): string =>
+  plan.preview.digest + position.toString(16);
+
+const namedRowsMax = 10;
+
+/** Refuses an import whose changes are no longer those of the `named` preview. The facts have the new preview. */
+export async function previewProblem(
+  planned: PlannedImport,
+  named: string,
+  isCount: boolean,
+): Promise<Finding | undefined> {
+  const { preview } = planned.plan;
+  if (named.startsWith(preview.digest)) return undefined;
+  const position = Number.parseInt(named.slice(preview.digest.length), 16);
+  const ids = new Set<number>();
+  if (position < planned.position)
+    for await (const { id, movedAt } of planned.lookup.itemEvents(position))
+      if (isCount || movedAt === undefined) ids.add(id);
+  const rows = [...ids].flatMap((id) => preview.rows.get(id) ?? []).sort((a, b) => a.line - b.line);
+  const listed = rows
+    .slice(0, namedRowsMax)
+    .map(({ name, line }) => phrase`${{ name }} in line ${line}`.message);
+  const more = rows.length > namedRowsMax ? ` and ${rows.length - namedRowsMax} more` : "";
+  const cause =
+    rows.length > 0
+      ? `Since the preview, these items have changed: ${listed.join(", ")}${more}.`
+      : "The file, your choices or the items are not those of the preview.";
+  const facts = {
+    lines: rows.slice(0, importLimits.previewValuesMax).map(({ line }) => `${line}`),
+    previewId: previewIdOf(planned),
+    previewCount: preview.count,
+    preview: preview.largest().slice(0, importLimits.listLengthMax),
+  };
+  return finding.outdatedPreview`${{ ...phrase`${cause}`, facts }} The import would do something else now. Look at a new preview first.`;
+}
