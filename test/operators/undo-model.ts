@@ -47,14 +47,17 @@ export class UndoModel {
   }
 
   /**
-   * What `earlier` becomes if it replaces the state `lost`, which descends from it. Its stock falls to the lowest level
-   * that the later deliveries and removals have reached.
+   * What `earlier` becomes if it replaces the state `lost`, which descends from it. Its stock falls by the net loss of
+   * the later deliveries and removals, and never rises.
    */
   withWriteOffs(earlier: ShopState, lost: ShopState): ShopState {
     const later = (this.#supplies.get(lost) ?? []).slice(this.#supplies.get(earlier)?.length);
-    const lowest = Math.min(0, ...later.map((_, i) => later.slice(0, i + 1).reduce((a, b) => a + b)));
-    const state = { ...earlier, quantity: earlier.quantity + lowest };
-    this.#supplies.set(state, [...(this.#supplies.get(earlier) ?? []), lowest]);
+    const net = Math.min(
+      0,
+      later.reduce((sum, delta) => sum + delta, 0),
+    );
+    const state = { ...earlier, quantity: earlier.quantity + net };
+    this.#supplies.set(state, [...(this.#supplies.get(earlier) ?? []), net]);
     return state;
   }
 
