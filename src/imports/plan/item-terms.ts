@@ -7,8 +7,9 @@ import { submittedTextProblem } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { saysNoPattern, saysYesPattern } from "../cells/cell-text.ts";
 import { Finding, finding } from "../findings/finding.ts";
+import { byInterface } from "../findings/remedies.ts";
 import { comparableText } from "../interpret/columns/exported-item.ts";
-import type { ItemField } from "../interpret/columns/item-fields.ts";
+import { canonicalHeading, type ItemField } from "../interpret/columns/item-fields.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { formatSaleTermCell } from "../interpret/columns/term-columns.ts";
 
@@ -24,7 +25,7 @@ function parseTermCell(column: TermName, cell: string): TermValue | Finding {
     case "setting":
       if (saysYesPattern.test(cell)) return true;
       if (saysNoPattern.test(cell)) return null;
-      return finding.invalidValue`"${column}" must be yes or no, not ${{ cell }}.`;
+      return finding.invalidValue`"${byInterface(column, canonicalHeading(column))}" must be yes or no, not ${{ cell }}.`;
     case "count":
       if (Number(cell) >= 1 && Number(cell) <= requestLimits.stockMax) return Number(cell);
       return finding.invalidValue`${{ cell }} is not a valid limit on units.`;
@@ -87,5 +88,7 @@ export function saleDatesProblem(row: ItemFileRow, current: ItemTerms | undefine
   if (problem === undefined) return undefined;
   const areAsExported = columns.every((column) => exported?.had(column, terms[column]));
   const areCurrent = columns.every((column, i) => times[i] === current?.[column]);
-  return areAsExported || areCurrent ? undefined : finding.invalidValue`${problem}.`;
+  const inBrowser =
+    'The time under "available from" is after that under "available until". Swap or correct them';
+  return areAsExported || areCurrent ? undefined : finding.invalidValue`${byInterface(problem, inBrowser)}.`;
 }

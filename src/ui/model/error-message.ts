@@ -16,11 +16,27 @@ export interface ApiError {
 /** The facts that the wordings use. Each reason has only some. */
 type Facts = Partial<
   Record<
-    "name" | "location" | "why" | "by" | "availableFrom" | "availableUntil" | "field" | "obstacle",
+    | "name"
+    | "location"
+    | "why"
+    | "by"
+    | "availableFrom"
+    | "availableUntil"
+    | "field"
+    | "obstacle"
+    | "delivery",
     string
   > &
     Record<
-      "order" | "requested" | "available" | "held" | "committed" | "minimum" | "maximum" | "availableMinor",
+      | "order"
+      | "requested"
+      | "available"
+      | "held"
+      | "committed"
+      | "minimum"
+      | "maximum"
+      | "availableMinor"
+      | "units",
       number
     >
 >;
@@ -85,7 +101,7 @@ function rangeText({ field, minimum = 0, maximum = 0 }: Facts, money: Money | un
   return `${label} must be ${isAmount ? "" : "a whole number, "}${range}.`;
 }
 
-const localTime = (word: string, time: string | undefined): string =>
+export const localTime = (word: string, time: string | undefined): string =>
   time === undefined ? "" : ` ${word} ${new Date(time).toLocaleString()}`;
 
 const wordingsByReason: Readonly<
@@ -114,6 +130,13 @@ const wordingsByReason: Readonly<
   internal: unknownOutcomeMessage,
   "import-unknown":
     "It is not known whether the file was imported. Choose it again: the preview shows what is still to do.",
+  "import-in-progress": "Another import is running. Nothing was changed; try again in a few seconds.",
+  "delivery-name-taken": ({ delivery, units = 0 }) =>
+    `The delivery “${delivery}” has already added ${countWithNoun(units, "unit")}, and this file has other items, quantities or locations. If these goods arrived separately, give them another name. If the file corrects that delivery, change the stock only by the difference: another name would add all its units again.`,
+  "uses-nested": ({ name }) =>
+    `“${name}” cannot both use other items and be used by one, because bundles cannot be nested. List the items that hold the stock instead.`,
+  "uses-repeated": ({ name }) =>
+    `“${name}” is twice among the used items. List it once, with the sum of its units.`,
   unauthorized: apiKeyRefusedMessage,
   "invalid-token": apiKeyRefusedMessage,
   "difference-changed": "The amounts have changed meanwhile, so nothing was exchanged. Review them again.",

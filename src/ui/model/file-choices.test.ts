@@ -1,13 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  findingText,
-  type ImportInputs,
-  queryOf,
-  withAnswer,
-  withAskedQuestions,
-  withParameter,
-} from "./file-choices.ts";
+import { type ImportInputs, queryOf, withAnswer, withAskedQuestions, withParameter } from "./file-choices.ts";
+import { findingText } from "./finding-text.ts";
 
 const none: ImportInputs = { parameters: [], questions: [] };
 const ask = (...ids: readonly string[]) =>

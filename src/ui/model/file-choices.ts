@@ -3,7 +3,6 @@
  * questions that the market has asked about the file, with the user's answers. The market does not repeat an answered
  * question. This state keeps such questions, so that the user can see and change the answers.
  */
-import { userFacingErrorMessage } from "./error-message.ts";
 
 /**
  * A way to settle a finding: send the file again with `parameter=value`, or without the parameter if `value` is absent.
@@ -67,14 +66,54 @@ export interface ImportInputs {
   readonly table?: ColumnTable | undefined;
   readonly parameters: readonly (readonly [name: string, value: string])[];
   readonly questions: readonly Question[];
+  /** Set while the columns are read as the user chose for an earlier file. */
+  readonly isRemembered?: boolean;
+  /** The last preview that was refused as outdated, and the lines whose items had changed since it. */
+  readonly outdated?:
+    | { readonly previewId: string | undefined; readonly lines: readonly number[] }
+    | undefined;
 }
 
-/** Returns the text to show for a finding. A refusal by the market is worded as elsewhere in the back office. */
-export function findingText({ code, facts = {}, text, problem, warning }: Finding): string {
-  const message = text ?? problem ?? warning ?? "";
-  // The usual wording of `stock-changed` refers to a dialog that the import screens lack, so keep the server's text.
-  const isRefusal = code === "market-refusal" && facts.reason !== "stock-changed";
-  return isRefusal ? userFacingErrorMessage({ ...facts, message }) : message;
+/** What the user has said about a file's columns: the values of `column`, and the answer about its line of headings. */
+export interface Mapping {
+  readonly columns: readonly string[];
+  readonly headings?: string | undefined;
+}
+
+const headingsQuestionId = "answer headings";
+
+/** Returns `undefined` if the user has chosen no column. */
+export function mappingOf(inputs: ImportInputs): Mapping | undefined {
+  const columns = queryOf(inputs).getAll("column");
+  const headings = inputs.questions.find(({ id }) => id === headingsQuestionId)?.answer;
+  return columns.length > 0 ? { columns, headings } : undefined;
+}
+
+/** Applies an earlier file's mapping, unless the user has chosen a column of this one. */
+export function withMapping(inputs: ImportInputs, mapping: Mapping | undefined): ImportInputs {
+  if (mapping === undefined || mappingOf(inputs)) return inputs;
+  const chosen = mapping.columns.reduce((all, value) => withParameter(all, "column", value), inputs);
+  const questions = chosen.questions.map((each) =>
+    each.id === headingsQuestionId ? { ...each, answer: each.answer ?? mapping.headings } : each,
+  );
+  return { ...chosen, questions, isRemembered: true };
+}
+
+/** In an edit, these fields only find an existing item, or concern its stock, which the edit keeps. */
+const passiveFieldPattern = /^(?:sku|name|currency|location|bin|quantity)\b/;
+
+/** Whether an edit reads a column that could change an existing item. */
+export const readsEditableColumn = ({ columns }: ColumnTable): boolean =>
+  columns.some(({ field }) => field !== undefined && !passiveFieldPattern.test(field));
+
+/** Records which lines a refusal of the preview `previewId` names as changed. */
+export function withRefusal(
+  inputs: ImportInputs,
+  previewId: string | undefined,
+  problems: readonly Finding[],
+): ImportInputs {
+  const { lines } = problems.find(({ code }) => code === "outdated-preview")?.facts ?? {};
+  return { ...inputs, outdated: Array.isArray(lines) ? { previewId, lines: lines.map(Number) } : undefined };
 }
 
 /**
@@ -137,6 +176,8 @@ export function withParameter(inputs: ImportInputs, parameter: string, value?: s
     table: parameter === "sheet" ? undefined : inputs.table,
     parameters: value === undefined ? kept : [...kept, [parameter, value]],
     questions: inputs.questions.filter(staysValid),
+    isRemembered: inputs.isRemembered === true && !["sheet", "column"].includes(parameter),
+    outdated: parameter === "sheet" ? undefined : inputs.outdated,
   };
 }
 

@@ -4,14 +4,8 @@
  * another column. Each remedy is shown as a button, menu or text field beside its finding.
  */
 import type { ComponentChildren, JSX } from "preact";
-import {
-  answersOf,
-  type Finding,
-  findingText,
-  type Question,
-  type Remedy,
-  withAnswer,
-} from "../model/file-choices.ts";
+import { answersOf, type Finding, type Question, type Remedy, withAnswer } from "../model/file-choices.ts";
+import { findingTextWithLine } from "../model/finding-text.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { Section, Select } from "../shared/parts.tsx";
 import type { FilePreview } from "./file-preview.ts";
@@ -27,8 +21,6 @@ export interface Controls {
   readonly locations?: readonly string[];
 }
 
-const textWithLine = (finding: Finding): string =>
-  (finding.line === undefined ? "" : `Line ${finding.line}: `) + findingText(finding);
 const remedyLabel = ({ label, units }: Remedy): string =>
   units === undefined ? label : `${label}: ${plural(units, "unit")}`;
 
@@ -70,7 +62,7 @@ export function FindingList(props: {
     <ul class="remarks">
       {findings.map((finding) => (
         <li class={tone}>
-          {textWithLine(finding)}
+          {findingTextWithLine(finding)}
           <Remedies finding={finding} controls={controls} />
         </li>
       ))}
@@ -91,7 +83,7 @@ export function QuestionFields(props: {
   const { question, choose, children } = props;
   return (
     <fieldset class="question">
-      <legend>{textWithLine(question)}</legend>
+      <legend>{findingTextWithLine(question)}</legend>
       {children}
       {answersOf(question).map(({ value = "", ...answer }) => (
         <label key={value}>

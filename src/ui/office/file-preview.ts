@@ -6,9 +6,13 @@ import {
   type ImportInputs,
   queryOf,
   withAskedQuestions,
+  withMapping,
   withParameter,
+  withRefusal,
 } from "../model/file-choices.ts";
+import { refusedImportText } from "../model/finding-text.ts";
 import { type LoadState, useAsyncData } from "../shared/market-data.ts";
+import { storedMappings } from "./file-mappings.ts";
 import { RequestRefusedError, useOffice } from "./office.ts";
 
 /** The outcome of a dry run. It has no `plan` if the market has refused the file. `problems` includes the questions. */
@@ -26,9 +30,13 @@ export interface FilePreview<Plan> {
   changeInputs(update: (inputs: ImportInputs) => ImportInputs): void;
   /** Sets a query parameter, or removes it. A `column` replaces only an earlier one of the same field or heading. */
   set(parameter: string, value?: string): void;
+  /** Drops the choices of columns, also for later files with these headings. */
+  forgetMapping(): void;
   /** Imports what the preview shows. If the market refuses, for example after a colleague's change, it is renewed. */
   importForReal(): Promise<Plan>;
 }
+
+const emptyFile: Finding = { text: "The file is empty. Check that it was saved or downloaded completely." };
 
 /** Each upload waits for the previous one, because the market processes one file at a time. */
 let latestUpload: Promise<unknown> = Promise.resolve();
@@ -41,7 +49,8 @@ export function useFilePreview<
     readonly previewId?: string;
   },
 >(path: string, file: Blob, requiredParameter?: string): FilePreview<Plan> {
-  const { request } = useOffice();
+  const { request, caller } = useOffice();
+  const mappings = storedMappings(caller.market, path);
   const [inputs, changeInputs] = useState<ImportInputs>({ parameters: [], questions: [] });
   const query = queryOf(inputs);
   // A waiting preview sees only the `query` of the render that started it. This ref has the latest render's query.
@@ -54,6 +63,7 @@ export function useFilePreview<
     return (await reply).data;
   };
   const loaded = useAsyncData(`${query}`, async () => {
+    if (file.size === 0) return { problems: [emptyFile] };
     // Each preview uploads the whole file. So wait for the running upload first, and skip this preview if the user has
     // changed the inputs in the meantime.
     await latestUpload;
@@ -69,9 +79,13 @@ export function useFilePreview<
         throw error;
       },
     );
+    if (isOutdated()) return result;
     // The market stops sending a question once it is answered. Keep the questions, so that answers can be changed.
-    if (!isOutdated())
-      changeInputs((current) => withAskedQuestions(current, result.problems, result.plan?.columnTable));
+    const withReply = (current: ImportInputs): ImportInputs =>
+      withAskedQuestions(current, result.problems, result.plan?.columnTable);
+    // There is a plan only once the columns are settled.
+    if (result.plan) mappings.remember(withReply(inputs));
+    changeInputs((current) => withMapping(withReply(current), mappings.recall(withReply(current))));
     return result;
   });
   const set: FilePreview<Plan>["set"] = (...setting) =>
@@ -80,9 +94,16 @@ export function useFilePreview<
     // A table of parcels has no `previewId`, because it overwrites nothing.
     const previewId = loaded.data?.plan?.previewId;
     return send(previewId ? `preview=${previewId}` : "dryRun=false").catch((error: unknown) => {
-      if (error instanceof RequestRefusedError && error.details.problems?.length) loaded.reload();
-      throw error;
+      if (!(error instanceof RequestRefusedError)) throw error;
+      const { problems = [], code } = error.details;
+      changeInputs((current) => withRefusal(current, previewId, problems));
+      if (problems.length > 0 || code === 409) loaded.reload();
+      throw new Error(refusedImportText(error.details), { cause: error });
     });
   };
-  return { inputs, loaded, changeInputs, set, importForReal };
+  const forgetMapping = (): void => {
+    mappings.forget(inputs);
+    set("column");
+  };
+  return { inputs, loaded, changeInputs, set, forgetMapping, importForReal };
 }

@@ -23,7 +23,7 @@ export function fieldLabel(field: string): string {
 
 /** `quantityLabel` says what the quantities are in this job, such as "Units counted". */
 export function ColumnMenus(props: {
-  preview: Pick<FilePreview<unknown>, "inputs" | "set">;
+  preview: Pick<FilePreview<unknown>, "inputs" | "set" | "forgetMapping">;
   quantityLabel: string;
 }): JSX.Element | null {
   const { preview, quantityLabel } = props;
@@ -52,6 +52,14 @@ export function ColumnMenus(props: {
   };
   return (
     <div class="file-columns">
+      {preview.inputs.isRemembered && (
+        <p class="row">
+          The columns are read as you chose for the last file with these headings.
+          <button type="button" onClick={preview.forgetMapping}>
+            Forget these choices
+          </button>
+        </p>
+      )}
       <DataTable<ShownColumn>
         label="The file's columns"
         rows={table.columns}

@@ -3,13 +3,14 @@ import type { JSX } from "preact";
 import { jobLabels } from "../../imports/findings/remedies.ts";
 import { termKindOf } from "../../market/items/term-declarations.ts";
 import { sum } from "../../market/money/allocation/line-shares.ts";
+import { readsEditableColumn } from "../model/file-choices.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { ActionButton, Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
 import { type Controls, FindingList } from "./file-findings.tsx";
 import { fieldLabel } from "./import-columns.tsx";
 import { type Api, useOffice } from "./office.ts";
-import { DataTable, DescriptionList } from "./pieces.tsx";
+import { Badge, DataTable, DescriptionList } from "./pieces.tsx";
 
 export type ImportPlan = Api["Imported"];
 type PlannedChange = ImportPlan["changes"][number];
@@ -18,10 +19,25 @@ type ChangedValue = NonNullable<ImportPlan["preview"]>[number];
 /** The CSS classes of a table cell that is aligned right, and hidden on narrow screens. */
 const numberOnWideScreens = "number extra";
 
-/** The values of existing items that would change, as the reply sorts them: the largest relative changes come first. */
-function ChangedValues({ plan }: { plan: ImportPlan }): JSX.Element {
+/**
+ * The values of existing items that would change. Those of `changedLines` are marked, and come first. Otherwise the
+ * reply's order is kept, in which the largest relative changes come first.
+ */
+function ChangedValues({
+  plan,
+  changedLines,
+}: {
+  plan: ImportPlan;
+  changedLines: readonly number[];
+}): JSX.Element {
   const { preview: listedValues = [], previewCount: valueCount = 0 } = plan;
   const { money } = useOffice();
+  const isMarked = ({ line }: ChangedValue): boolean => changedLines.includes(line);
+  const itemCell = (value: ChangedValue): JSX.Element => (
+    <>
+      {value.name} {isMarked(value) && <Badge status="changed meanwhile" />}
+    </>
+  );
   const label = ({ field, location }: ChangedValue): string =>
     field === "onHand" ? `On hand at ${location}` : fieldLabel(field === "priceMinor" ? "price" : field);
   const show = (field: string, value: ChangedValue["before"]): string => {
@@ -34,10 +50,10 @@ function ChangedValues({ plan }: { plan: ImportPlan }): JSX.Element {
     <>
       <DataTable<ChangedValue>
         label="Changed values"
-        rows={listedValues}
+        rows={listedValues.toSorted((a, b) => Number(isMarked(b)) - Number(isMarked(a)))}
         empty=""
         columns={[
-          ["Item", ({ name }) => name],
+          ["Item", itemCell],
           ["Value", label],
           ["Before", ({ field, before }) => show(field, before)],
           ["After", ({ field, after }) => <strong>{show(field, after)}</strong>],
@@ -63,14 +79,26 @@ export function deliveryText(
   return `The delivery “${name}” ${effect}${skippedUnits > 0 ? advice : ""}`;
 }
 
-/** Shows the plan and its button. `lacksLocation` is set until the user has said where the file's units lie. */
+/** Says why nothing changes, if the reason lies in the choice of columns. A shop's format chooses its own. */
+function unchangedText({ format, columnTable }: ImportPlan, isEdit: boolean): string {
+  return isEdit && format === "table" && columnTable && !readsEditableColumn(columnTable)
+    ? "No column is read that could change an item. Choose above which one has the price, or another value."
+    : "The file changes nothing.";
+}
+
+/**
+ * Shows the plan and its button. `lacksLocation` is set until the user has said where the file's units lie.
+ * `changedLines` are the lines whose items have changed since the preview that the market has refused as outdated.
+ */
 export function PlanSection(props: {
   plan: ImportPlan;
+  isEdit: boolean;
+  changedLines: readonly number[];
   lacksLocation: boolean;
   controls: Controls;
   carryOut(): Promise<void>;
 }): JSX.Element {
-  const { plan, lacksLocation, controls, carryOut } = props;
+  const { plan, isEdit, changedLines, lacksLocation, controls, carryOut } = props;
   const { money } = useOffice();
   const { added, changed, problemCount, keptStocks, unknownItems, unknownCount = 0 } = plan;
   // An item has its units under `quantity`, or under keys such as `quantity @ north`.
@@ -128,8 +156,8 @@ export function PlanSection(props: {
           </ul>
         </details>
       )}
-      {added + changed + problemCount === 0 && <p class="empty">The file changes nothing.</p>}
-      {Boolean(plan.previewCount) && <ChangedValues plan={plan} />}
+      {added + changed + problemCount === 0 && <p class="empty">{unchangedText(plan, isEdit)}</p>}
+      {Boolean(plan.previewCount) && <ChangedValues plan={plan} changedLines={changedLines} />}
       {newItems.length > 0 && (
         <DataTable<PlannedChange>
           label="The first new items"

@@ -5,6 +5,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { jobLabels } from "../../imports/findings/remedies.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { Section, Select } from "../shared/parts.tsx";
 import { type ChosenFile, type Controls, FileField, QuestionFields, ReviewedFile } from "./file-findings.tsx";
@@ -84,6 +85,7 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
     setTypedName(name);
     upload.set("delivery", name.trim() || undefined);
   };
+  const { outdated } = upload.inputs;
   const format = plan?.format ?? "table";
   return (
     <div class="stack">
@@ -96,7 +98,11 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
           {job === "receive" && (
             <label>
               Name of the delivery
-              <input value={shownDeliveryName} onInput={(event) => nameDelivery(event.currentTarget.value)} />
+              <input
+                value={shownDeliveryName}
+                maxLength={requestLimits.nameCodePoints}
+                onInput={(event) => nameDelivery(event.currentTarget.value)}
+              />
             </label>
           )}
           {parameterMenu("Unknown items", "skipUnknown", [
@@ -128,6 +134,8 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
           {(shown) => (
             <PlanSection
               plan={shown}
+              isEdit={job === "edit"}
+              changedLines={outdated?.previewId === shown.previewId ? [] : (outdated?.lines ?? [])}
               lacksLocation={lacksLocation(shown)}
               controls={controls}
               carryOut={carryOut}

@@ -10,9 +10,9 @@ function parseOptionLine(line: string): readonly [string, string] {
 
 /**
  * Builds the request body for an item from the edited form fields. An emptied field becomes `null`, which removes the
- * value. Invalid input throws an error to show to the user.
+ * value. Invalid input throws an error to show to the user. `product` is that of the item before the edit.
  */
-export function itemChangeBody(edited: FormValues, decimals: number): object {
+export function itemChangeBody(edited: FormValues, decimals: number, product?: string): object {
   const change = ([name, text]: readonly [string, string]): readonly [string, unknown] => {
     if (name === "price") return ["priceMinor", parseAmountField(name, text, decimals)];
     if (name === "options") return [name, Object.fromEntries(nonEmptyLines(text).map(parseOptionLine))];
@@ -24,8 +24,12 @@ export function itemChangeBody(edited: FormValues, decimals: number): object {
     if (kind === "time") return [name, new Date(text).toISOString()];
     return [name, name === "quantity" || kind === "count" ? Number(text) : text];
   };
-  // The market checks this too, but its message has the API's field names, and times in UTC.
+  // The market checks these too, but its messages have the API's field names, and times in UTC.
   if (edited.availableFrom && edited.availableUntil && edited.availableFrom > edited.availableUntil)
     throw new Error("The sale would end before it begins. Swap or correct its two times.");
-  return Object.fromEntries(Object.entries(edited).map(change));
+  if (edited.options && !(edited.product ?? product))
+    throw new Error("Only a variant has options. Fill in “Variant of the product”, or empty “Options”.");
+  // Leaving a product removes the options, and the market takes none without a product.
+  const { options: _, ...withoutOptions } = edited;
+  return Object.fromEntries(Object.entries(edited.product === "" ? withoutOptions : edited).map(change));
 }

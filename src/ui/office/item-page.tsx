@@ -227,7 +227,7 @@ export function ItemPage({ id }: { readonly id: string }): JSX.Element {
   const loaded = useApiGet<Item>(`items/${id}`, refreshMs);
   const item = loaded.data;
   const save = async (shown: Item, edited: FormValues): Promise<string> => {
-    const data = await edit(`items/${id}`, shown, itemChangeBody(edited, caller.decimals));
+    const data = await edit(`items/${id}`, shown, itemChangeBody(edited, caller.decimals, shown.product));
     const missesOrders = edited.requiresShipping && data.unitsSold;
     return `${data.name} is saved.${missesOrders ? ' Its earlier orders do not appear under "To ship".' : ""}`;
   };

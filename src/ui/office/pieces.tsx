@@ -183,7 +183,7 @@ export function DescriptionList(props: {
 const badgeClassByStatus: Readonly<Record<string, string>> = {
   ...{ placed: "good", active: "good", open: "good", added: "good" },
   ...{ paused: "odd", suspended: "odd", failing: "odd", returned: "odd", "partly returned": "odd" },
-  ...{ fulfilled: "good", unfulfilled: "odd", "partially fulfilled": "odd" },
+  ...{ fulfilled: "good", unfulfilled: "odd", "partially fulfilled": "odd", "changed meanwhile": "odd" },
   ...{ "partly refunded": "odd", refunded: "bad", failed: "bad", "sold out": "bad" },
 };
 

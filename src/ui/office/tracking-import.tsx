@@ -1,7 +1,7 @@
 /** Imports a spreadsheet of order numbers and tracking numbers, and marks those orders as shipped after a preview. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { findingText } from "../model/file-choices.ts";
+import { findingText } from "../model/finding-text.ts";
 import { plural } from "../shared/format.ts";
 import { ActionButton } from "../shared/parts.tsx";
 import { type ChosenFile, FileField, FindingList, Remedies, ReviewedFile } from "./file-findings.tsx";

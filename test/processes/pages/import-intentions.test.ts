@@ -101,6 +101,10 @@ async function importInOffice(page: Page, url: string, attempt: Attempt): Promis
       .waitFor();
   };
   await page.goto(`${url}/office#/${job === "track" ? "ship" : "import"}`);
+  // Each draw has another author, whose headings may mean something else.
+  await page.evaluate(
+    "Object.keys(localStorage).filter((key) => key.startsWith('bazaar columns')).forEach((key) => localStorage.removeItem(key))",
+  );
   await page.reload();
   if (job !== "track") await main.getByRole("radio", { name: jobLabels[job] }).check();
   await untilReply(async () => {
