@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Route } from "playwright-core";
 import { call, dataOf } from "../../../lab/harness/http.ts";
 import type { Market, MarketOptions } from "../../../lab/harness/market.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
@@ -142,15 +143,28 @@ test("a newcomer looks up, buys, kills the leader and finds the order, by keyboa
   await t.test(
     "an order that is tried again after `pause followers` and a reload is placed once",
     async () => {
-      await market.ask({ verb: "pause", name: "followers" });
-      await see("Orders fail");
       await page.clock.install();
       await page.goto(address);
       await see("Order #4");
       await page.getByRole("option", { name: "BoarCo" }).waitFor({ state: "attached" });
-      await Promise.all([page.waitForRequest(/market\/orders$/), click("Buy one")]);
+      // Soon after the pause, every order is refused at once. Only one that is already on its way can stay unanswered.
+      const pauseFirst = async (route: Route): Promise<void> => {
+        await market.ask({ verb: "pause", name: "followers" });
+        await route.continue();
+        sent.resolve();
+      };
+      const sent = Promise.withResolvers<void>();
+      await page.route(/market\/orders$/, pauseFirst, { times: 1 });
+      await Promise.all([sent.promise, click("Buy one")]);
       await skipDeadline(page);
       await page.getByText("Try again: it will not be done twice.").waitFor();
+      await see("Orders fail");
+      await eventually("no leader", async () => (await call(`${market.url}/readyz`)).status === 503);
+      const refused = await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } });
+      assert.equal(refused.status, 503, refused.body);
+      await page.reload();
+      await see("Order #4");
+      await page.getByRole("option", { name: "BoarCo" }).waitFor({ state: "attached" });
       await market.ask({ verb: "resume", name: "all" });
       await page.reload();
       await click("Buy one");
