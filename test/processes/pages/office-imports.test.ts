@@ -1,5 +1,6 @@
 /** Tests in a real browser what the import screens remember, and how they word what the market has found. */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { assertAccessible, skipWithoutChromium } from "../browser.test-support.ts";
 import { openOffice } from "./open-office.test-support.ts";
@@ -124,6 +125,66 @@ test("the office's import screens", { skip: skipWithoutChromium }, async (t) => 
     await click("Import");
     await says(/^Nothing was imported\. Line 2: There is no item "Tea"/);
   });
+
+  await t.test(
+    "an outdated preview names the items that have changed, and the new one marks them",
+    async () => {
+      await start("Edit items", "sku,price\nMug-1,40.00\nPot-1,6.00\n");
+      await main.getByRole("row", { name: /^Pot Price €5.00 €6.00/ }).waitFor();
+      await api("PATCH", "items/Pot", { priceMinor: 550 });
+      await click("Import");
+      await says(/^Nothing was imported\..*"Pot" in line 3/);
+      await shows("changed meanwhile");
+      const rows = await main.getByLabel("Changed values").getByRole("rowheader").allInnerTexts();
+      assert.deepEqual(
+        rows.map((text) => text.trim()),
+        ["Pot changed meanwhile", "Mug"],
+      );
+      await main.getByRole("row", { name: /€5.50 €6.00/ }).waitFor();
+      await assertAccessible(page, "a renewed preview");
+      await click("Import");
+      await told("2 changed");
+      assert.deepEqual(await prices(), [4_000, 300, 600]);
+    },
+  );
+
+  await t.test(
+    "each moved item of a count gets its own answer, which a later movement outdates",
+    async () => {
+      await open("/import");
+      await main.getByRole("radio", { name: "Count the stock" }).check();
+      const [download] = await Promise.all([page.waitForEvent("download"), click("Export a count sheet")]);
+      const [headings = "", ...rows] = readFileSync(await download.path(), "utf8")
+        .trim()
+        .split(/\r?\n/);
+      const counted = headings.split(",").indexOf("counted");
+      const filled = rows.slice(0, 2).map((row) => row.split(",").with(counted, "2").join());
+      const sell = (name: string) => api("POST", "orders", { name, quantity: 1 });
+      await Promise.all(["Mug", "Chai"].map(sell));
+      await chooseFile([headings, ...filled].join("\n"));
+      await main.getByRole("radio", { name: "Ask about each item" }).check();
+      const answer = (line: number, value: string) =>
+        main.locator(`input[value^="moved-${line}@"][value$="=${value}"]`);
+      await answer(2, "counted").check();
+      await answer(3, "skip").check();
+      await shows("Preview");
+      await main.getByLabel("Changed values").waitFor();
+      await sell("Mug");
+      await click("Import");
+      await says("Answer each question above");
+      assert.deepEqual(
+        [await answer(2, "counted").isChecked(), await answer(3, "skip").isChecked()],
+        [false, true],
+      );
+      await answer(2, "counted").check();
+      await click("Import");
+      await told("1 changed");
+      assert.deepEqual(
+        (await api("GET", "items")).slice(0, 2).map(({ quantity }: { quantity: number }) => quantity),
+        [2, 4],
+      );
+    },
+  );
 
   await t.test("options without a product are refused in the form's words", async () => {
     await open("/items");
