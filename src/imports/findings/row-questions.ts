@@ -30,6 +30,8 @@ interface Question {
   count: number;
   lastLine: number;
   isOpen?: boolean;
+  /** Whether any row has several choices. `labels` has only those of the first row. */
+  hasAlternatives?: boolean;
 }
 
 const namedRowsMax = 10;
@@ -57,6 +59,7 @@ export class RowQuestions {
       question.lastLine = row.line;
       if (++question.count <= namedRowsMax) question.firstRows.push(row);
       if (row.state) question.states.add(hashOf(row));
+      question.hasAlternatives ||= Object.keys(labels).length > 1;
     }
     const answer = this.#answers.get(rowId(id, row)) ?? this.#answers.get(question.answerId ?? "");
     question.isOpen ||= answer === undefined;
@@ -80,8 +83,10 @@ export class RowQuestions {
 
   /** The latest answer is assumed to cover the rows, until `take` can check that. Skipping is safe for any row. */
   #begin(id: string, { state }: AskedRow, labels: ChoiceLabels, word: () => Finding): Question {
-    const latest = [...this.#answers.keys()].findLast((one) => one.startsWith(`${id}@`));
-    const answerId = latest ?? (!state || this.#answers.get(id) === "skip" ? id : undefined);
+    const [answerId] =
+      [...this.#answers].findLast(([one, value]) =>
+        one === id ? !state || value === "skip" : one.startsWith(`${id}@`),
+      ) ?? [];
     const question = { labels, word, answerId, firstRows: [], states: new HashSum(), count: 0, lastLine: 0 };
     this.#questions.set(id, question);
     return question;
@@ -112,7 +117,7 @@ export class RowQuestions {
       count > 1 ? { ...phrase` Your answer also holds for ${others.join(", ")}${more}.`, facts } : "";
     const anew =
       earlier === undefined ? "" : " Your earlier answer does not cover these rows as they are now.";
-    const each = count > 1 && Object.keys(labels).length > 1 && { each: "Ask about each item" };
+    const each = count > 1 && question.hasAlternatives && { each: "Ask about each item" };
     const all = new Finding(code, phrase`${words}${scope}${anew}`, { line: firstRows[0]?.line });
     return all.asking(asked, { ...labels, ...each });
   }

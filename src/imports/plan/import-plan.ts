@@ -201,7 +201,7 @@ export async function planChanges(
   /** A row that calls its sku's item by another name is applied only if the user confirms the match. */
   function isMeant({ row, item }: RowMatch, otherName: Finding | undefined): boolean {
     if (!item || !otherName) return true;
-    const asked = { line: row.line, name: item.name, state: [item.id, item.name] };
+    const asked = { line: row.line, name: item.name, state: [item.id, item.name, row.name] };
     const answer = questions.ask("name", asked, otherNameLabels, () => otherName);
     if (answer === "skip") skip(row, "its sku belongs to another item");
     return answer === "same";

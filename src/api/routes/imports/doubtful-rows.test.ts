@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import { allItems, importErrorMessage, importSuccessfully, setStockQuery } from "./import.test-support.ts";
+import {
+  allItems,
+  importErrorMessage,
+  importSuccessfully,
+  problemsWithDefaults,
+  setStockQuery,
+  withAnswer,
+} from "./import.test-support.ts";
 
 test("a row whose sku and options mean different items is refused", async (t) => {
   const world = await startWorldForTest(t);
@@ -54,4 +61,23 @@ test("two columns with one meaning are accepted only if they agree in every row"
   const file = `name,price,qty,stock\n${Array.from({ length: 500 }, (_, i) => `Item ${i},1,2,2\n`).join("")}`;
   assert.match(await importErrorMessage(world, `${file}Last,1,2,3`), /"qty", is one of several/);
   assert.equal((await importSuccessfully(world, file)).added, 500);
+});
+
+test("the answer that was sent last decides, and covers only the name that was asked about", async (t) => {
+  const world = await startWorldForTest(t);
+  await importSuccessfully(world, "name,sku,price\nBuns,A,50\nMug,B,5");
+  const file = "sku,name,price\nA,Rolls,40\nB,Cup,5";
+  const aboutOne = await withAnswer(world, file, "", "name=same");
+  await importSuccessfully(world, "sku,price\nB,6");
+  const aboutBoth = await withAnswer(world, file, aboutOne, "name=same");
+  await importSuccessfully(world, "sku,price\nB,5");
+  const asked = [{ code: "uncertain-match" }];
+  assert.partialDeepStrictEqual(await problemsWithDefaults(world, file, aboutBoth), asked);
+  assert.equal((await importSuccessfully(world, file, `${aboutBoth}&answer=name=skip`)).skipped, 1);
+  const again = await withAnswer(world, file, aboutBoth, "name=same");
+  assert.partialDeepStrictEqual(
+    await problemsWithDefaults(world, file.replace("Rolls", "Cola"), again),
+    asked,
+  );
+  assert.equal((await importSuccessfully(world, file, again)).changed, 1);
 });

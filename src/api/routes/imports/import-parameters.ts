@@ -40,6 +40,8 @@ function parseAnswers(given: readonly string[]): Answers | Invalid {
       );
     if ((answers.get(id) ?? value) !== value)
       return invalid(`has two values for "${id}", and needs only one`);
+    // A repeated answer becomes the latest again, because the market may be back in the state that it was about.
+    answers.delete(id);
     answers.set(id, value);
   }
   return answers;

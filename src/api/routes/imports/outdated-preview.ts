@@ -19,7 +19,7 @@ export async function previewProblem(
   if (named.startsWith(preview.digest)) return undefined;
   const position = Number.parseInt(named.slice(preview.digest.length), 16);
   const ids = new Set<number>();
-  if (position < planned.position)
+  if (position >= 0 && position < planned.position)
     for await (const { id, movedAt } of planned.lookup.itemEvents(position))
       if (isCount || movedAt === undefined) ids.add(id);
   const rows = [...ids].flatMap((id) => preview.rows.get(id) ?? []).sort((a, b) => a.line - b.line);

@@ -62,3 +62,14 @@ for (const [job, heading, change] of [
     assert.match(error?.message ?? "", /these items have changed: "Cup" in line 3\./);
     assert.deepEqual(Reflect.get(error ?? {}, "problems")[0].facts.lines, ["3"]);
   });
+
+test("a preview that no dry run has returned is outdated", async (t) => {
+  const world = await startWorldForTest(t);
+  for (const id of ["x", "0123456789abcdef-5", "0123456789abcdefffffffffffffffffff"])
+    assert.partialDeepStrictEqual(
+      (await postImport(world, "name,price\nMug,5", `?preview=${id}`)).body.error,
+      {
+        problems: [{ code: "outdated-preview" }],
+      },
+    );
+});

@@ -152,6 +152,24 @@ test("a flag or a date of voiding, or no under Shipped, keeps a parcel from ship
   assert.deepEqual(await parcels(), ["", "", "", "D1"]);
 });
 
+test("under Shipped, a text that is no yes, no date and no known status is a question", async (t) => {
+  const { error, send, parcels } = await shopWithOrders(t);
+  for (const cell of ["On hold", "not yet", "Cancelled"])
+    assert.match(await error(`order,tracking,Shipped\n0,A1,${cell}`), /which is not understood/);
+  await send("order,tracking,Shipped\n1,B1,3/1/2027\n2,C1,Shipped\n3,D1,x");
+  assert.deepEqual(await parcels(), ["", "B1", "C1", "D1"]);
+});
+
+test("each parcel can have its own answer, also if the first has only one choice", async (t) => {
+  const { ok, add, send } = await shopWithOrders(t);
+  await add("Cup", { quantity: 50, requiresShipping: true });
+  for (const _ of [4, 5]) await ok("POST /orders", bodyWithLines({ LP: 2, Cup: 1 }));
+  const file = "order,item,tracking\n4,Goods,A1\n5,Cup,B1";
+  assert.partialDeepStrictEqual((await send(file)).problems, [{ choices: [{ answer: "items=each" }] }]);
+  const answered = await send(file, "?answer=items=each&answer=items-2=whole&answer=items-3=named");
+  assert.deepEqual([answered.shipped, answered.partial], [2, [5]]);
+});
+
 test("rows that name only some of an order's items are asked about, under any heading", async (t) => {
   const { ok, add, send } = await shopWithOrders(t);
   await add("Cup", { quantity: 50, requiresShipping: true, sku: "C-1" });

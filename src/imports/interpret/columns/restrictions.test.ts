@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openItemFile } from "../item-file.ts";
 import { collectRows, testJob } from "../read-file.test-support.ts";
+import { findRestrictions } from "./restrictions.ts";
 
 async function importedSaleTerms(text: string): Promise<readonly unknown[]> {
   const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2, job: testJob() });
@@ -50,4 +51,12 @@ test("a selling restriction that the import cannot apply, such as a minimum orde
     const restrictions = (await collectRows(file)).map((row) => "name" in row && row.restriction);
     assert.deepEqual(restrictions, [undefined, `${heading}: ${cell}`]);
   }
+});
+
+test('a yes under "Is retired" or "Hide" is applied, and "Limited edition" restricts nothing', async () => {
+  assert.deepEqual(await importedSaleTerms("name,Is retired,Hide\nA,yes,no\nB,no,yes"), [
+    { retired: "yes" },
+    { hidden: "yes" },
+  ]);
+  assert.deepEqual(findRestrictions(["Limited edition"], new Map()), []);
 });

@@ -42,14 +42,14 @@ const availabilityHeadings =
 const minimumHeadings =
   /^min.*(?:order|purchase|cart|sale)|^minimalquantity|^moq$|mindestbestell|^qtyincrements/;
 const limitHeadings =
-  /^max.*(?:order|purchase|cart|sale|customer|qty|quantity)|^limit|(?:order|purchase)limit|restrict|membersonly|minimumage|^preorder(?:enabled)?$|(?:release|launch|available)date|dateavailable/;
+  /^max.*(?:order|purchase|cart|sale|customer|qty|quantity)|^limit(?!ededition)|(?:order|purchase)limit|restrict|membersonly|minimumage|^preorder(?:enabled)?$|(?:release|launch|available)date|dateavailable/;
 
 /** The first rule whose heading matches applies. */
 const rules: readonly (readonly [heading: RegExp, free: RegExp, restricts?: RegExp, sets?: Fields])[] = [
   [named(activeHeadings), onSale, offSale, draft],
   [named("(?:available)?forsale|availablefororder|sellable|allowpurchases"), onSale, offSale, ["retired"]],
-  [named("discontinued|notforsale|gesperrt"), saysNoPattern, saysYesPattern, ["retired"]],
-  [named("hidden"), saysNoPattern, saysYesPattern, ["hidden"]],
+  [named("isretired|discontinued|notforsale|gesperrt"), saysNoPattern, saysYesPattern, ["retired"]],
+  [named("hidden|hide"), saysNoPattern, saysYesPattern, ["hidden"]],
   [named(`${offSaleWords}|inaktiv`), saysNoPattern, saysYesPattern, draft],
   [named("(?:post)?status|statut"), onSale, new RegExp(`^(?:${offSaleWords}|pending|hidden)$`, "i"), draft],
   [named(individualHeadings), saysNoPattern, saysYesPattern, ["maxPerOrder"]],

@@ -58,6 +58,10 @@ export const voidWords = "void|voided|cancell?ed|refunded|deleted|failed|rejecte
 const wholeCellPattern = (words: string): RegExp =>
   new RegExp(`^(?:(?:label|shipment|order)[ _])?(?:${words})$`, "i");
 
+const leavesPattern = wholeCellPattern(
+  "ok|success|active|created|printed|purchased|paid|partially[ _]refunded|packed|sent|shipped|dispatched|(?:un)?fulfilled|completed?|(?:in|pre)[ _-]?transit|delivered|versendet",
+);
+
 /**
  * One rule for each kind of status column. `stops` is tested first, and a cell that matches it skips its parcel. The user
  * is asked about any other text that does not match `harmless`.
@@ -65,9 +69,7 @@ const wholeCellPattern = (words: string): RegExp =>
 const statusRules = [
   {
     heading: /^(?:order|shipment|shipping|label|tracking|fulfill?ment|financial|payment)?statu[st]$/,
-    harmless: wholeCellPattern(
-      "ok|success|active|created|printed|purchased|paid|partially[ _]refunded|packed|sent|shipped|dispatched|(?:un)?fulfilled|completed?|(?:in|pre)[ _-]?transit|delivered|versendet",
-    ),
+    harmless: leavesPattern,
     // A partial refund and a failed attempt to deliver do not stop a parcel.
     stops: new RegExp(
       `^(?!partial|.*attempt)(?:.*[^a-z])?(?:${voidWords}|error|not[ _](?:shipped|sent))(?:[^a-z]|$)`,
@@ -90,8 +92,12 @@ const statusRules = [
     harmless: saysNoPattern,
     stops: new RegExp(`${saysYesPattern.source}|^(?:${voidWords})$|^\\d+[-./]\\d+[-./]\\d`, "i"),
   },
-  // Under `Shipped`, only a no stops a parcel. Anything else, such as a date, is harmless.
-  { heading: /^(?:is)?(?:shipped|sent|dispatched)$/, harmless: /./, stops: saysNoPattern },
+  // Under `Shipped`, a cell with a digit is a date or a number of units.
+  {
+    heading: /^(?:is)?(?:shipped|sent|dispatched)$/,
+    harmless: new RegExp(`\\d|${saysYesPattern.source}|${leavesPattern.source}`, "i"),
+    stops: saysNoPattern,
+  },
 ] as const;
 
 export type StatusColumn = (typeof statusRules)[number] & { readonly columnIndex: number };
