@@ -76,15 +76,15 @@ const paidFor = (basket: Basket, part: Part): number =>
     ? paidForLine(basket, part)
     : sumAdjustments(basket, ({ kind, of }) => kind === part || of === part);
 
-/** An included tax that names no part is in every price without a tax of its own, or else in the goods. */
-function pricesWithUnnamedTax(basket: Basket): readonly Part[] {
+/** An included tax that names no part is in every price without a tax of its own. If those total less, it is in the goods. */
+function pricesWithUnnamedTax(basket: Basket, tax: Adjustment): readonly Part[] {
   const lines = [...basket.lines.keys()];
   const untaxed = [...lines, "shipping" as const, "fee" as const].filter(
     (part) =>
       paidFor(basket, part) > 0 &&
       !basket.adjustments?.some(({ kind, line, of }) => kind === "tax" && (line ?? of) === part),
   );
-  return untaxed.length > 0 ? untaxed : lines;
+  return sum(untaxed.map((part) => paidFor(basket, part))) >= tax.amountMinor ? untaxed : lines;
 }
 
 /** The fraction of a part's payment that is the tax `name`, which is not the tax on postage. */
@@ -92,7 +92,7 @@ export function taxRate(basket: Basket, part: Part, name: string): number {
   const rateOf = (tax: Adjustment): number => {
     if (!tax.included || tax.line !== undefined)
       return typeof part === "number" ? amountOnLine(basket, part, tax) / paidForLine(basket, part) : 0;
-    const prices = pricesWithUnnamedTax(basket);
+    const prices = pricesWithUnnamedTax(basket, tax);
     return prices.includes(part) ? tax.amountMinor / sum(prices.map((each) => paidFor(basket, each))) : 0;
   };
   return sum(receiptTaxes(basket).map((tax) => (nameOfTax(tax) === name ? rateOf(tax) : 0)));
