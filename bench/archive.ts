@@ -2,7 +2,7 @@
  * Benchmarks a backup archive in a local directory. It compares the processor time per order with and without an
  * archive, in alternating rounds, and measures how long restoring a large market into three replicas takes.
  *
- *     npm run bench:archive [-- --orders 5000000 --rounds 5]
+ *     npm run bench -- archive [--orders 5000000 --rounds 5]
  */
 import { globSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
  * Measures what a crowd of waiting buyers costs a front-end and the nginx before it, and how fast checkout stays:
- * `npm run bench:crowd -- [--buyers N] [--seconds N]`. "Size a sale" in docs/build/waiting-room.md#exact-rules describes the method.
+ * `npm run bench -- crowd [--buyers N] [--seconds N]`. "Size a sale" in docs/build/waiting-room.md#exact-rules describes the method.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";

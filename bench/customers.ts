@@ -3,7 +3,7 @@
  * separate markets: one with plain orders, one with orders of returning customers, and one with orders that have
  * references.
  *
- *     npm run bench:customers [-- --orders 5000000 --seconds 20 --skip-references]
+ *     npm run bench -- customers [--orders 5000000 --seconds 20 --skip-references]
  *
  * To cancel out the machine's noise, the markets are measured in turn, and compared within each round.
  */

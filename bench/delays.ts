@@ -3,7 +3,7 @@
  * of 100,000 items and 200,000 orders. After each case the buyer orders for as long again, up to two seconds, in the
  * idle market. That control shows what the machine itself adds.
  *
- *     npm run bench:delays [-- --only REGEX --scale 0.01]
+ *     npm run bench -- delays [--only REGEX --scale 0.01]
  *
  * `--scale` multiplies every large count. The exit code is 1 if a case failed, and 3 if one exceeded the bound.
  */

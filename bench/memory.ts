@@ -1,4 +1,4 @@
-/** Measures a market's peak memory while clients send batches of the maximum size: `npm run bench:memory`. */
+/** Measures a market's peak memory while clients send batches of the maximum size: `npm run bench -- memory`. */
 import { randomUUID } from "node:crypto";
 import { call } from "../lab/harness/http.ts";
 import { Market } from "../lab/harness/market.ts";

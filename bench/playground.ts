@@ -3,7 +3,7 @@
  * measures the time until the first order is confirmed. Then it lets five buyers shop, and measures the speed of
  * simulated time and the memory of the page and its worker.
  *
- *     node bench/playground.ts [--minutes 10]
+ *     npm run bench -- playground [--minutes 10]
  */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

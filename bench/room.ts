@@ -1,6 +1,6 @@
 /**
  * Measures a front-end's memory per buyer in a waiting room, and how long counting those buyers (the census) blocks its
- * event loop: `node bench/room.ts`.
+ * event loop: `npm run bench -- room`.
  */
 import { PresenceTable } from "../src/api/services/waiting-room/presence-table.ts";
 

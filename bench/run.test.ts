@@ -52,7 +52,7 @@ test("a benchmark run writes its results as JSON, even without git", { skip: !ha
   try {
     const json = join(directory, "results.json");
     const words = ["--only", "standalone-start", "--rounds", "1", "--seconds", "1", "--json", json];
-    const program = fileURLToPath(new URL("./run.ts", import.meta.url));
+    const program = fileURLToPath(new URL("./main.ts", import.meta.url));
     const env = { ...process.env, GIT_DIR: join(directory, "none") };
     const { stdout } = await promisify(execFile)(process.execPath, [program, ...words], { env });
     assert.match(stdout, /^time to ready, standalone +[\d.]+ s/m);

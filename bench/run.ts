@@ -2,7 +2,7 @@
  * Benchmarks Bazaar and its alternatives, one after the other on this machine.
  *
  *     npm run bench                                     the headline table: typical shop workloads
- *     npm run bench -- --list                           list the names that --only accepts
+ *     npm run bench -- headline --list                  list the names that --only accepts
  *     npm run bench -- --only vs-redis --rounds 1       run one row of the table, one group, or one workload
  *     npm run bench -- --json FILE --plot FILE          save the results, and a plot of the ratios as SVG
  *
@@ -65,7 +65,9 @@ const options = {
 const unknownNames =
   values.only?.filter((name) => !listBenchmarkNames(benchmarkGroups, allRows).includes(name)) ?? [];
 if (unknownNames.length > 0)
-  exitWithError(`there is no benchmark named ${unknownNames.join(", ")}; --list shows the valid names`);
+  exitWithError(
+    `there is no benchmark named ${unknownNames.join(", ")}; \`npm run bench -- headline --list\` shows the names`,
+  );
 const isHeadlineOnly = values.only === undefined;
 const chosenGroups = selectBenchmarks(
   benchmarkGroups,

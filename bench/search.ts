@@ -3,7 +3,7 @@
  * With `--against`, a market from another built checkout does the same work simultaneously, so that noise affects both
  * alike.
  *
- *     npm run bench:search [-- --against DIRECTORY --orders 500000 --checkouts 5000 --keyed 100000 --standalone]
+ *     npm run bench -- search [--against DIRECTORY --orders 500000 --checkouts 5000 --keyed 100000 --standalone]
  *
  * The time is summed over all the market's processes, until every replica has stored the result.
  */

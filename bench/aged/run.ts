@@ -1,13 +1,13 @@
 /**
  * Shows whether an old market is as light and as fast as a new one. Memory is anonymous PSS.
  *
- *     npm run bench:aged                                every job of `jobs.ts`, after 100,000 and 1,000,000 checkouts
- *     npm run bench:aged -- --ages 10000,100000 --only scrub,backup
- *     npm run bench:aged -- --keep DIR                  keep the aged markets there, and reuse those that it has
- *     npm run bench:aged -- sale                        300,000 checkouts, `check --deep`, and a minute's rest
- *     npm run bench:aged -- sale --checkouts 30000 --rest 20 --only standalone      or --only replicas
- *     npm run bench:aged -- items                       a million items: `npm run bench:scrub-memory`
- *     npm run bench:aged -- items --items 100000 --rest 20
+ *     npm run bench -- aged                             every job of `jobs.ts`, after 100,000 and 1,000,000 checkouts
+ *     npm run bench -- aged --ages 10000,100000 --only scrub,backup
+ *     npm run bench -- aged --keep DIR                  keep the aged markets there, and reuse those that it has
+ *     npm run bench -- aged sale                        300,000 checkouts, `check --deep`, and a minute's rest
+ *     npm run bench -- aged sale --checkouts 30000 --rest 20 --only standalone      or --only replicas
+ *     npm run bench -- aged items                       a million items
+ *     npm run bench -- aged items --items 100000 --rest 20
  *
  * `--json FILE` saves the results. The exit code is 1 if a job failed, and 3 if a result exceeds its bound.
  */

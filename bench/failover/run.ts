@@ -1,5 +1,5 @@
 /**
- * Measures what a fault costs a client: `npm run bench:failover`. A *gap* is the longest time between two answered orders
+ * Measures what a fault costs a client: `npm run bench -- failover`. A *gap* is the longest time between two answered orders
  * of one client, which pauses for 5 ms after each. The systems take turns, so that noise affects them alike.
  *
  *     --log LOG         embedded (the default), or etcd or postgres, which run on three hosts; may be repeated

@@ -1,13 +1,13 @@
 /**
  * Shows whether a checkout costs more as a sale ages. `sale.ts` lists the bounds and lifetimes that the sale passes.
  *
- *     npm run bench:long-sale                           a million checkouts; then the same on BAZAAR_BENCH_BASE, if set
- *     npm run bench:long-sale -- --plain                450,000 holds and confirmations, and nothing else
- *     npm run bench:long-sale -- --emails               name the buyers by e-mail addresses instead of numbers
- *     npm run bench:long-sale -- --entry DIR --name 1.0 --checkouts 100000      only another built checkout
- *     npm run bench:long-sale -- --archive-keep 0.005   let the archive expire after this many days
- *     npm run bench:long-sale -- --json FILE --plot FILE.svg                    save the results
- *     npm run bench:long-sale -- --from FILE --from FILE --plot FILE.svg        plot saved results, and run nothing
+ *     npm run bench -- long-sale                        a million checkouts; then the same on BAZAAR_BENCH_BASE, if set
+ *     npm run bench -- long-sale --plain                450,000 holds and confirmations, and nothing else
+ *     npm run bench -- long-sale --emails               name the buyers by e-mail addresses instead of numbers
+ *     npm run bench -- long-sale --entry DIR --name 1.0 --checkouts 100000      only another built checkout
+ *     npm run bench -- long-sale --archive-keep 0.005   let the archive expire after this many days
+ *     npm run bench -- long-sale --json FILE --plot FILE.svg                    save the results
+ *     npm run bench -- long-sale --from FILE --from FILE --plot FILE.svg        plot saved results, and run nothing
  */
 
 import { readFileSync, writeFileSync } from "node:fs";

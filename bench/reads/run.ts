@@ -1,12 +1,12 @@
 /**
  * Shows whether a read costs what it returns: times every read in a young and an old shop, and ranks them by growth.
  *
- *     npm run bench:reads                               shops of 60 and 600 days, with 250 orders a day
- *     npm run bench:reads -- --keep DIR                 keep the filled shops there, and reuse those that it has
- *     npm run bench:reads -- --days 32,320 --orders 50  smaller shops; a month needs 32 days
- *     npm run bench:reads -- --only 'purchases|^office' the reads whose names match
- *     npm run bench:reads -- --skip-release             do not time the release
- *     npm run bench:reads -- --short                    print only the rows for the manual, and time the release only for the daily reads
+ *     npm run bench -- reads                            shops of 60 and 600 days, with 250 orders a day
+ *     npm run bench -- reads --keep DIR                 keep the filled shops there, and reuse those that it has
+ *     npm run bench -- reads --days 32,320 --orders 50  smaller shops; a month needs 32 days
+ *     npm run bench -- reads --only 'purchases|^office' the reads whose names match
+ *     npm run bench -- reads --skip-release             do not time the release
+ *     npm run bench -- reads --short                    print only the rows for the manual, and time the release only for the daily reads
  *
  * The release of `--against` (1.0, or a built checkout's directory) fills the shops, and this checkout upgrades copies of
  * them. So both read the same data. `--json FILE` saves the results. The exit code is 1 if a read failed, and 3 if a

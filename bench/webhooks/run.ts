@@ -1,5 +1,5 @@
 /**
- * Measures deliveries to the slow receiver of `receiver.ts`: `npm run bench:webhooks`. Each part has a new market.
+ * Measures deliveries to the slow receiver of `receiver.ts`: `npm run bench -- webhooks`. Each part has a new market.
  *
  *     --only rate   --seconds 15                          deliveries from a backlog, beside a bare HTTP client
  *     --only lag    --sale-seconds 60 --per-second 300    how far `order.placed` is behind after a sale

@@ -1,6 +1,6 @@
 /**
  * Records what the client library sends from a page in a real browser, and compares it with what the simulated buyers
- * of `rehearse` and of `bench:crowd` send. A relay before the market does the recording.
+ * of `rehearse` and of the benchmark `crowd` send. A relay before the market does the recording.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
