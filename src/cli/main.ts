@@ -143,7 +143,7 @@ function toCommandFailure(error: unknown, isInShop = false): CommandFailure {
   if (isDiskFull(error)) {
     return commandFailure(
       `The disk is full (${error.message}).`,
-      "Free some space or enlarge the disk, and try again. In a data directory, delete only logs/ and *.set-aside-*.",
+      "Free some space or enlarge the disk, and try again. In a data directory, delete only *.set-aside-*.",
       `Meanwhile ${quoteCommand("backup", "FILE")} can copy the market to another disk.`,
     );
   }

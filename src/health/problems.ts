@@ -412,7 +412,9 @@ function replicaProblem(row: ProcessRow, cluster: ClusterStatus): readonly Probl
       severity: "warning",
       title: `The disk of ${name} is full`,
       meaning: `It ${fullDiskEffect(cluster)}, and then continues by itself.`,
-      remedy: { advice: "Free space on the file system of the data directory." },
+      remedy: {
+        advice: "Free some space or enlarge the disk. In the data directory, delete only *.set-aside-*.",
+      },
     });
   }
   if (diskHangsMs !== undefined) {
