@@ -11,6 +11,8 @@ export const quartersPerHour = 4;
 export interface TimeZone {
   /** The zone's offset from UTC at the start of this quarter, which is counted from the Unix epoch. */
   offsetAt(quarter: number): number;
+  /** When the offset changes next, in quarters. Infinity if it never does. */
+  nextChangeAfter(quarter: number): number;
 }
 
 /**
@@ -22,17 +24,17 @@ export const zoneNamePattern = /^[A-Z][\w/+-]{1,63}$/;
 export const zoneNameRequirement = "the IANA name of a time zone, such as Europe/Berlin or UTC";
 
 /** Looks up a time zone by its IANA name. Returns undefined if there is no such zone. */
-export function findTimeZone(timeZone: string): TimeZone | undefined {
-  if (!zoneNamePattern.test(timeZone)) return undefined;
+export function findTimeZone(name: string): TimeZone | undefined {
+  if (!zoneNamePattern.test(name)) return undefined;
   try {
-    const { format } = new Intl.DateTimeFormat("en-US", { timeZone, timeZoneName: "longOffset" });
+    // Intl also knows older names, such as JST.
+    const { timeZone } = new Intl.DateTimeFormat("en-US", { timeZone: name }).resolvedOptions();
+    const epoch = new Temporal.ZonedDateTime(0n, timeZone);
+    const timeAt = (quarter: number): Temporal.ZonedDateTime => epoch.add({ minutes: 15 * quarter });
     return {
-      offsetAt(quarter) {
-        const [, sign, hours = 0, minutes = 0] =
-          /GMT(\D)(\d+):(\d+)/.exec(format(quarter * quarterHourMs)) ?? [];
-        const quarters = Number(hours) * quartersPerHour + Math.round(Number(minutes) / 15);
-        return sign === "+" ? quarters : 0 - quarters;
-      },
+      offsetAt: (quarter) => Math.round(timeAt(quarter).offsetNanoseconds / 1e6 / quarterHourMs),
+      nextChangeAfter: (quarter) =>
+        (timeAt(quarter).getTimeZoneTransition("next")?.epochMilliseconds ?? Infinity) / quarterHourMs,
     };
   } catch (error) {
     if (error instanceof RangeError) return undefined;

@@ -28,7 +28,7 @@ export const periodParameters = {
 
 export type PeriodQuery = ValuesOf<typeof periodParameters>;
 
-export const utc: TimeZone = { offsetAt: () => 0 };
+export const utc: TimeZone = { offsetAt: () => 0, nextChangeAfter: () => Infinity };
 
 const formatDay = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 
