@@ -24,7 +24,7 @@ export function groupByTopic<Route extends { readonly path: string }>(
   for (const route of routes) {
     const [, word = ""] = route.path.split("/");
     const [title] = Object.entries(pathSegmentsByTopic).find(([, words]) => words.includes(word)) ?? [word];
-    groups.set(title, [...(groups.get(title) ?? []), route]);
+    groups.getOrInsert(title, []).push(route);
   }
   return groups;
 }

@@ -45,8 +45,10 @@ export class RequestTraceCollector {
   add(given: TimelineEvent, nowMs: number): void {
     const { process, event } = given;
     if (isRequestEvent(event) && "request" in event && event.request !== undefined) {
-      const open = this.#openTraces.get(event.request) ?? { steps: [], dueMs: nowMs + unansweredTimeoutMs };
-      this.#openTraces.set(event.request, open);
+      const open = this.#openTraces.getOrInsert(event.request, {
+        steps: [],
+        dueMs: nowMs + unansweredTimeoutMs,
+      });
       open.steps.push(given);
       if (event.kind === "request-answered")
         open.dueMs = nowMs + (eventsOfKind(open.steps, "command-sent").length > 0 ? lateStepsWaitMs : 0);

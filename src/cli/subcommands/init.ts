@@ -11,7 +11,7 @@ import { requireNoShop, secretPatterns, shopPaths, writeShop } from "../new-shop
 import { collectShopChoices, type ShopChoices } from "../new-shop/shop-questions.ts";
 
 async function chooseInTerminal(flags: FlagsOf<"init">, defaultName: string): Promise<ShopChoices> {
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
+  using terminal = createInterface({ input: process.stdin, output: process.stderr });
   // Read lines with the iterator instead of `terminal.question`: it does not lose pasted lines, and it ends at Ctrl-C
   // and Ctrl-D.
   const lines = terminal[Symbol.asyncIterator]();
@@ -19,18 +19,14 @@ async function chooseInTerminal(flags: FlagsOf<"init">, defaultName: string): Pr
   terminal.once("close", () => {
     isOpen = false;
   });
-  try {
-    return await collectShopChoices(flags, defaultName, async (prompt) => {
-      terminal.setPrompt(prompt);
-      if (isOpen) terminal.prompt();
-      const line = await lines.next();
-      if (!line.done) return line.value;
-      process.stderr.write("\n");
-      throw usageFailure("`init` was cancelled, and has written nothing.");
-    });
-  } finally {
-    terminal.close();
-  }
+  return await collectShopChoices(flags, defaultName, async (prompt) => {
+    terminal.setPrompt(prompt);
+    if (isOpen) terminal.prompt();
+    const line = await lines.next();
+    if (!line.done) return line.value;
+    process.stderr.write("\n");
+    throw usageFailure("`init` was cancelled, and has written nothing.");
+  });
 }
 
 export async function run(flags: FlagsOf<"init">, [directory = ""]: readonly string[]): Promise<ExitCode> {

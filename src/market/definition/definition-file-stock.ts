@@ -102,8 +102,7 @@ export class StockReader {
       return undefined;
     }
     const name = item.newText("product");
-    const product = this.#products.get(foldName(name)) ?? { terms: {}, variants: 0 };
-    this.#products.set(foldName(name), product);
+    const product = this.#products.getOrInsert(foldName(name), { terms: {}, variants: 0 });
     if (++product.variants === variantsPerProduct + 1)
       item.addProblem(
         "product",

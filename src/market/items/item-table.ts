@@ -131,9 +131,8 @@ function indexLinks<I extends NamedItem>(
     else variants.delete(left);
   }
   if (joined === undefined) return;
-  const siblings = variants.get(joined) ?? [];
+  const siblings = variants.getOrInsert(joined, []);
   siblings.splice(siblings.findLastIndex(({ id }) => id < item.id) + 1, 0, item);
-  variants.set(joined, siblings);
 }
 
 /** Rename the item. The caller must ensure that no other item keeps this name. */

@@ -87,9 +87,8 @@ function parseOrderHistograms(metrics: string): ReadonlyMap<string, Buckets> {
     if (!/route="POST \/(?:orders|holds|holds\/:id\/confirm)"/.test(labels)) continue;
     const series = labels.replace(/(?:^|,)le="[^"]+"/, "");
     const le = /(?:^|,)le="([^"]+)"/.exec(labels)?.[1] ?? "";
-    const buckets = found.get(series) ?? new Map<number, number>();
+    const buckets = found.getOrInsert(series, new Map());
     buckets.set(le === "+Inf" ? Number.POSITIVE_INFINITY : Number(le) * 1_000, Number(count));
-    found.set(series, buckets);
   }
   return found;
 }

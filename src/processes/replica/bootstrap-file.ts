@@ -51,12 +51,8 @@ export function encodeBootstrapFile(definition: MarketDefinition): Uint8Array {
 export function createBootstrapFileReader(path: string): BootstrapCommandSource {
   return async (existingItems) => {
     try {
-      const file = await open(path);
-      try {
-        return await readCommand(file, existingItems);
-      } finally {
-        await file.close();
-      }
+      await using file = await open(path);
+      return await readCommand(file, existingItems);
     } catch (error) {
       if (!(error instanceof DecodeError) && systemErrorCode(error) === undefined) throw error;
       throw new OperatingFailure(

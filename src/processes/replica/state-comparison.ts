@@ -38,13 +38,7 @@ export type StateComparison =
 export function groupByPosition(
   reports: readonly ReplicaHash[],
 ): readonly (readonly [number, readonly ReplicaHash[]])[] {
-  const positions = new Map<number, ReplicaHash[]>();
-  for (const report of reports) {
-    const at = positions.get(report.position);
-    if (at === undefined) positions.set(report.position, [report]);
-    else at.push(report);
-  }
-  return [...positions].sort(([a], [b]) => b - a);
+  return [...Map.groupBy(reports, ({ position }) => position)].sort(([a], [b]) => b - a);
 }
 
 /**
@@ -78,9 +72,8 @@ export function minorityReplicas(
   hashes: readonly ReplicaHash[],
   replicaCount = hashes.length,
 ): readonly string[] {
-  const holders = new Map<string, string[]>();
-  for (const { name, hash } of hashes) holders.set(hash, [...(holders.get(hash) ?? []), name]);
-  const [majority] = [...holders].filter(([, names]) => names.length * 2 > replicaCount);
+  const holders = Map.groupBy(hashes, ({ hash }) => hash);
+  const [majority] = [...holders].filter(([, reports]) => reports.length * 2 > replicaCount);
   return majority === undefined
     ? []
     : hashes.filter(({ hash }) => hash !== majority[0]).map(({ name }) => name);

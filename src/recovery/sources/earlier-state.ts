@@ -90,18 +90,15 @@ function wasRestoredFrom(
 
 const loadFromBackupFile: Loader = async (path, market, store, { progress }) => {
   const { file, backup } = await openBackupFile(path, progress);
-  try {
-    const { origin, contents } = backup;
-    const isOwn = origin.cluster === market.origin.cluster;
-    if (!isOwn && !wasRestoredFrom(market.origin, backup)) throw wrongMarketFailure(path, market);
-    // If the market was restored from this file, repeating that restore reproduces the market's first state.
-    const restoration = market.origin.restorations.at(-1);
-    const tracked = progress.trackFile(file, "restoring");
-    const state = await fillStore(tracked, backup, isOwn ? undefined : restoration, store);
-    return { index: contents.index, term: contents.term, time: state.counters.time };
-  } finally {
-    await file.close();
-  }
+  await using _opened = file;
+  const { origin, contents } = backup;
+  const isOwn = origin.cluster === market.origin.cluster;
+  if (!isOwn && !wasRestoredFrom(market.origin, backup)) throw wrongMarketFailure(path, market);
+  // If the market was restored from this file, repeating that restore reproduces the market's first state.
+  const restoration = market.origin.restorations.at(-1);
+  const tracked = progress.trackFile(file, "restoring");
+  const state = await fillStore(tracked, backup, isOwn ? undefined : restoration, store);
+  return { index: contents.index, term: contents.term, time: state.counters.time };
 };
 
 const loadFromArchive: Loader = async (location, market, store, { say, progress }) => {

@@ -113,12 +113,8 @@ export const nodeFiles: WalFiles = {
   remove: (path) => promises.rm(path, { force: true }),
 
   async syncDirectory(path) {
-    const directory = await promises.open(path, "r");
-    try {
-      await directory.sync();
-    } finally {
-      await directory.close();
-    }
+    await using directory = await promises.open(path, "r");
+    await directory.sync();
   },
 
   async freeBytes(path) {

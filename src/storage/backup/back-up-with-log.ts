@@ -2,7 +2,7 @@
  * Takes a backup of a replica whose disk is full. Its database lacks the newest log entries, and has no room for them.
  * So this copies the database to another disk, and applies those entries to the copy.
  */
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtempDisposable } from "node:fs/promises";
 import { join } from "node:path";
 import { apply } from "../../app/schema.ts";
 import { commandFailure } from "../../lib/command-line/command-failure.ts";
@@ -41,24 +41,21 @@ export async function backUpWithLog(
   signal: AbortSignal,
 ): Promise<BackupContents> {
   const { identity } = replica;
-  const directory = await mkdtemp(join(parent, "bazaar-backup-"));
-  try {
-    await copyStore(replica.directory, directory);
-    const noRoom = commandFailure(
-      `${parent} has no room for a copy of the database.`,
-      "Write the backup to a disk with more free space.",
+  await using temporary = await mkdtempDisposable(join(parent, "bazaar-backup-"));
+  const directory = temporary.path;
+  await copyStore(replica.directory, directory);
+  const noRoom = commandFailure(
+    `${parent} has no room for a copy of the database.`,
+    "Write the backup to a disk with more free space.",
+  );
+  await applyLogToDatabase(replica, directory, noRoom, signal).catch((error: unknown) => {
+    if (!(error instanceof StoreDamage)) throw error;
+    throw commandFailure(
+      `${storeFile(replica.directory)} is damaged. Reading a copy of it failed: ${error.message}`,
+      unusableDatabaseAdvice,
     );
-    await applyLogToDatabase(replica, directory, noRoom, signal).catch((error: unknown) => {
-      if (!(error instanceof StoreDamage)) throw error;
-      throw commandFailure(
-        `${storeFile(replica.directory)} is damaged. Reading a copy of it failed: ${error.message}`,
-        unusableDatabaseAdvice,
-      );
-    });
-    return await backUpFiles({ directory, identity }, origin, output, signal);
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+  });
+  return await backUpFiles({ directory, identity }, origin, output, signal);
 }
 
 /** Applies the rest of the replica's log to the copy of its database in `directory`. Rejects with `noRoom` if the disk fills up. */

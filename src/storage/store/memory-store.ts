@@ -184,12 +184,9 @@ export class MemoryStore implements Store {
       this.#repliesByKey.set(formatHash(answer.id.key), answer);
       return;
     }
-    let answers = this.#sessionAnswers.get(answer.id.session);
-    if (answers === undefined) {
-      answers = new Map();
-      this.#sessionAnswers.set(answer.id.session, answers);
-    }
-    answers.set(answer.id.sequence, answer);
+    this.#sessionAnswers
+      .getOrInsertComputed(answer.id.session, () => new Map())
+      .set(answer.id.sequence, answer);
   }
 
   async waitForCapacity(): Promise<void> {}

@@ -42,8 +42,7 @@ export class DeadLinkDetector {
     this.#checkedMs = nowMs;
     for (const { link, address } of peers) {
       if (link === 0 || address.key === undefined) continue;
-      const silence = this.#silenceByLink.get(link) ?? { ms: 0, isProbed: false };
-      this.#silenceByLink.set(link, silence);
+      const silence = this.#silenceByLink.getOrInsert(link, { ms: 0, isProbed: false });
       silence.ms += elapsedMs;
       if (silence.ms >= silenceTimeouts.disconnectAfterMs) {
         this.#silenceByLink.delete(link);

@@ -35,8 +35,7 @@ export function renderMetrics(processes: readonly ProcessMetrics[]): string {
   for (const { process, role, samples } of processes) {
     for (const { name, family, labels = {}, value } of samples) {
       if (family !== undefined) families.set(name, family);
-      const lines = series.get(name) ?? [];
-      series.set(name, lines);
+      const lines = series.getOrInsert(name, []);
       const all = Object.entries({ process, role, ...labels })
         .map(formatLabel)
         .join(",");

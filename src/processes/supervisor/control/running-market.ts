@@ -47,7 +47,7 @@ export async function createOperatorClient(data: string): Promise<OperatorClient
   return async (path, init = {}) => {
     const headers = new Headers(init.headers);
     if (token !== undefined) headers.set("authorization", `Bearer ${token}`);
-    const slow = setTimeout(() => {
+    using _slowNotice = setTimeout(() => {
       console.error(
         `Still waiting for ${url}, for at most 5 minutes. ${quoteCommand("status")} shows its processes.`,
       );
@@ -58,8 +58,6 @@ export async function createOperatorClient(data: string): Promise<OperatorClient
       const why =
         error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error);
       throw new CommandFailure(exitCodes.unreachable, `${url} cannot be reached: ${why}`);
-    } finally {
-      clearTimeout(slow);
     }
   };
 }

@@ -37,14 +37,12 @@ function throwArchiveFailure(error: unknown): never {
 }
 
 async function syncDirectory(path: string): Promise<void> {
-  const handle = await open(path, "r");
+  await using handle = await open(path, "r");
   try {
     await handle.sync();
   } catch (error) {
     // Some network file systems cannot sync a directory.
     if (systemErrorCode(error) !== "EINVAL") throw error;
-  } finally {
-    await handle.close();
   }
 }
 

@@ -100,9 +100,9 @@ export async function readAncestry(
 ): Promise<{ readonly ancestry: Ancestry; readonly tips: readonly string[] }> {
   const parents = new Map<string, Set<string>>();
   const add = (mark: string, parent?: string): void => {
-    if (!parents.has(mark)) parents.set(mark, new Set());
+    const known = parents.getOrInsert(mark, new Set());
     if (parent === undefined) return;
-    parents.get(mark)?.add(parent);
+    known.add(parent);
     add(parent);
   };
   const links = await listLinks(objects);
