@@ -8,7 +8,7 @@ const bench = (...words: string[]): SpawnSyncReturns<string> =>
   spawnSync(process.execPath, [join(import.meta.dirname, "main.ts"), ...words], { encoding: "utf8" });
 
 test("`--list` names each benchmark's file", () => {
-  const files = bench("--list").stdout.match(/bench\/\S+/g) ?? [];
+  const files: readonly string[] = bench("--list").stdout.match(/bench\/\S+/g) ?? [];
   assert(files.includes("bench/failover/run.ts"));
   for (const file of files) assert(existsSync(join(import.meta.dirname, "..", file)), file);
 });
