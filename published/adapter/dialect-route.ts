@@ -37,7 +37,7 @@ export function dialectRoute(
   { resource, currency }: MarketDefinition,
 ): TracedRoute {
   const dialect = dialects[name];
-  const claims = indexDialectRoutes(dialect);
+  const routes = indexDialectRoutes(dialect);
   const calls = indexApiCalls(resource);
   const connection = dialect.connection === "closed" ? { connection: "close" } : {};
 
@@ -69,7 +69,7 @@ export function dialectRoute(
   };
 
   return async (method, url, body, trace) => {
-    const found = findDialectRoute(claims, method, url);
+    const found = findDialectRoute(routes, method, url);
     if (found === undefined) return await apiRoute(api)(method, url, body, trace);
     const { request: route, answer, argument, query } = found;
     const fields = method === "POST" ? body : {};

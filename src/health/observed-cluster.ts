@@ -6,34 +6,34 @@ export type ProcessIdentity = Pick<ProcessRow, "name" | "role" | "id">;
 
 export interface ObservedCluster extends ClusterStatus {
   /** Processes whose state the logs do not show. They are not among `processes`. */
-  readonly unknown?: readonly ProcessIdentity[];
+  readonly unloggedProcesses?: readonly ProcessIdentity[];
   /** Whether the logs lack a process's state, the leader, or the system that ran. A `leader` of `null` is then unknown. */
-  readonly isPartial?: boolean;
+  readonly hasLogGaps?: boolean;
   /** For a published system, the processes as they were at least `differenceLastsMs` before. */
-  readonly earlier?: readonly ProcessRow[] | undefined;
+  readonly earlierProcesses?: readonly ProcessRow[] | undefined;
 }
 
-export const unknownProcesses = (cluster: ObservedCluster): readonly ProcessIdentity[] => [
-  ...(cluster.unknown ?? []),
+export const unobservedProcesses = (cluster: ObservedCluster): readonly ProcessIdentity[] => [
+  ...(cluster.unloggedProcesses ?? []),
   ...(cluster.externalTiers ?? []),
 ];
 
 /** All servers of a tier, including those that are not observed. */
 export const serverNames = (cluster: ObservedCluster, tier: "order" | "catalog"): readonly string[] =>
-  [...cluster.processes, ...unknownProcesses(cluster)]
+  [...cluster.processes, ...unobservedProcesses(cluster)]
     .filter(({ role }) => role === tier)
     .sort((a, b) => a.id - b.id)
     .map(({ name }) => name);
 
 /** One part of the contents, by the name of each tier that has reported it. A stopped tier's last report may be outdated. */
-export function seenContents<Part extends keyof TierContents>(
+export function reportedContents<Part extends keyof TierContents>(
   rows: readonly ProcessRow[],
   part: Part,
 ): ReadonlyMap<string, NonNullable<TierContents[Part]>> {
   return new Map(
     rows.flatMap(({ name, up, silent, contents }) => {
-      const seen = up && !silent ? contents?.[part] : undefined;
-      return seen === undefined ? [] : [[name, seen] as const];
+      const reported = up && !silent ? contents?.[part] : undefined;
+      return reported === undefined ? [] : [[name, reported] as const];
     }),
   );
 }

@@ -309,7 +309,7 @@ function drainProblems(cluster: ClusterStatus): readonly Problem[] {
 /** Describes how the market is affected while this process is down or paused. */
 function describeOutageEffect({ role, name, life }: ProcessRow, cluster: ObservedCluster): string {
   if (cluster.engine === "course") return "What it holds is unknown meanwhile.";
-  if (cluster.isPartial) return "Its effect on clients is unknown.";
+  if (cluster.hasLogGaps) return "Its effect on clients is unknown.";
   const others = cluster.processes.filter((row) => row.role === role && row.name !== name);
   switch (role) {
     case "order": {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isLostPosition, latestRestoreAffectingOrder } from "./restoration.ts";
+import { isLostPosition, lastRestoreFromBeforeOrder } from "./restoration.ts";
 
 const firstRestore = { backupPosition: 500, backupOrders: 100, resumedAfter: 1_000_000 };
 const secondRestore = { backupPosition: 1_000_300, backupOrders: 250, resumedAfter: 2_000_000 };
@@ -19,9 +19,7 @@ test("`isLostPosition` is true only for log positions between a restored backup 
   );
 });
 
-test("`latestRestoreAffectingOrder` finds the latest restore from backup that caused an order number to be reused", () => {
-  const since = [0, 99, 100, 249, 250, 9_999].map((order) =>
-    latestRestoreAffectingOrder(restorations, order),
-  );
+test("`lastRestoreFromBeforeOrder` finds the latest restore from backup that caused an order number to be reused", () => {
+  const since = [0, 99, 100, 249, 250, 9_999].map((order) => lastRestoreFromBeforeOrder(restorations, order));
   assert.deepEqual(since, [undefined, undefined, firstRestore, firstRestore, secondRestore, secondRestore]);
 });

@@ -6,11 +6,9 @@
  * reached. Its order numbers skip the lost ones too, as recovery/plan/skipped-numbers.ts decides.
  */
 export interface Restoration {
-  /**
-   * The last log position in the backup. The next field, `backupOrders`, is the first order number that the backup does
-   * not contain.
-   */
+  /** The last log position in the backup. */
   readonly backupPosition: number;
+  /** The first order number that the backup does not contain. */
   readonly backupOrders: number;
   /**
    * The number that the first new order gets. The numbers from `backupOrders` up to this one are skipped. Release 1.0
@@ -51,12 +49,11 @@ export function isLostPosition(restorations: readonly Restoration[], position: n
  * Whether this order number may have been used twice: by an order that was lost in a restore, and again by a new order.
  */
 export function orderNumberMayBeReused(restorations: readonly Restoration[], order: number): boolean {
-  const restoration = latestRestoreAffectingOrder(restorations, order);
+  const restoration = lastRestoreFromBeforeOrder(restorations, order);
   return restoration !== undefined && order >= (restoration.nextOrder ?? 0);
 }
 
-/** Returns the latest restore whose backup predates this order number, if there is one. */
-export function latestRestoreAffectingOrder(
+export function lastRestoreFromBeforeOrder(
   restorations: readonly Restoration[],
   order: number,
 ): Restoration | undefined {

@@ -33,33 +33,30 @@ interface DialectServices extends HttpServices {
   readonly leased: { readonly cache: { forget(cacheable: CacheableRead): boolean } };
 }
 
-type DialectHandler = Dialect["answers"][keyof Dialect["answers"]];
+type DialectAnswer = Dialect["answers"][keyof Dialect["answers"]];
 
 interface DialectRoute {
   /** The method and path under which the handler `answer` is registered in `Dialect.answers`. */
   readonly request: string;
   /** A query parameter that the request must have. */
   readonly parameter: string | undefined;
-  readonly answer: DialectHandler;
+  readonly answer: DialectAnswer;
 }
 
 /**
  * Replaces a path parameter such as `:name` in the keys of the route index. It starts with a space, so it cannot match
  * a real path.
  */
-const argumentPlaceholder = " word";
+const argumentPlaceholder = " argument";
 
-/**
- * Indexes a dialect's request handlers by HTTP method and path. A dialect is the HTTP API of one of the course systems.
- */
 export function indexDialectRoutes({ answers }: Dialect): ReadonlyMap<string, readonly DialectRoute[]> {
-  const claims = new Map<string, DialectRoute[]>();
+  const routes = new Map<string, DialectRoute[]>();
   for (const [request, answer] of Object.entries(answers)) {
-    const [place = "", parameter] = request.split("?");
-    const key = place.replace(/:\w+$/, argumentPlaceholder);
-    claims.set(key, [...(claims.get(key) ?? []), { request, parameter, answer }]);
+    const [methodAndPath = "", parameter] = request.split("?");
+    const key = methodAndPath.replace(/:\w+$/, argumentPlaceholder);
+    routes.getOrInsert(key, []).push({ request, parameter, answer });
   }
-  return claims;
+  return routes;
 }
 
 /**
@@ -89,12 +86,12 @@ interface MatchedRoute extends Pick<DialectRoute, "request" | "answer"> {
 
 /** Finds the dialect's route for this method and URL. Returns undefined if the dialect has none. */
 export function findDialectRoute(
-  claims: DialectRoutes,
+  routes: DialectRoutes,
   method: string | undefined,
   url: string,
 ): MatchedRoute | undefined {
   const { path, segment, query } = splitUrl(url);
-  const here = claims.get(`${method} ${path}`);
+  const here = routes.get(`${method} ${path}`);
   if (here !== undefined) {
     const parameters = new URLSearchParams(query);
     for (const { request, parameter, answer } of here) {
@@ -103,45 +100,45 @@ export function findDialectRoute(
     }
   }
   if (segment === "") return undefined;
-  const [inPath] = claims.get(`${method} ${path.slice(0, -segment.length)}${argumentPlaceholder}`) ?? [];
+  const [withPathArgument] =
+    routes.get(`${method} ${path.slice(0, -segment.length)}${argumentPlaceholder}`) ?? [];
   return (
-    inPath && { request: inPath.request, answer: inPath.answer, argument: decodePathSegment(segment), query }
+    withPathArgument && {
+      request: withPathArgument.request,
+      answer: withPathArgument.answer,
+      argument: decodePathSegment(segment),
+      query,
+    }
   );
 }
 
-/**
- * Returns a function that tells whether a request belongs to a course system's API (`dialect`) and needs translating.
- * Such a request cannot be answered with a cached reply of Bazaar's own API.
- */
+/** A request that needs translating cannot be answered with a cached reply of Bazaar's own API. */
 export function createTranslationCheck(dialect: Dialect): (method: string, url: string) => boolean {
-  const claims = indexDialectRoutes(dialect);
+  const routes = indexDialectRoutes(dialect);
   return (method, url) =>
     !(dialect.itemsAsInApi && method === "GET") &&
-    findDialectRoute(claims, method, withoutTrailingSlash(url)) !== undefined;
+    findDialectRoute(routes, method, withoutTrailingSlash(url)) !== undefined;
 }
 
-/**
- * Returns a request handler for a course system's HTTP API (a dialect). The handler answers a request that belongs to
- * that API and returns true. For any other request it does nothing and returns false.
- */
+/** The handler answers a request of the dialect, and returns true. For any other request it only returns false. */
 export function createDialectHandler(
-  host: DialectServices,
+  services: DialectServices,
   dialect: Dialect,
   serve: ServeApiRequest,
   answerFromCache: AnswerFromCache,
 ): (request: IncomingMessage, response: ServerResponse) => boolean {
-  const claims = indexDialectRoutes(dialect);
-  const calls = indexApiCalls(host.resource);
-  const { currency } = host.renderer;
+  const routes = indexDialectRoutes(dialect);
+  const apiCalls = indexApiCalls(services.resource);
+  const { currency } = services.renderer;
 
   const execute = (http: NodeHttpContext, action: DialectAction): void => {
     if ("reply" in action) {
-      return authorizeRequest(host.gate, http, allowScopesOrOpenMarket("read"), () => {
-        const { status, body, type } = action.reply((cacheable) => host.leased.cache.forget(cacheable));
+      return authorizeRequest(services.gate, http, allowScopesOrOpenMarket("read"), () => {
+        const { status, body, type } = action.reply((cacheable) => services.leased.cache.forget(cacheable));
         respond(http, status, body, [], type);
       });
     }
-    const [method, url] = calls[action.call];
+    const [method, url] = apiCalls[action.call];
     http.translator = action;
     return serve(http, method, url + action.at);
   };
@@ -149,23 +146,23 @@ export function createDialectHandler(
   return (request, response) => {
     const { method, url = "" } = request;
     if (dialect.itemsAsInApi && method === "GET" && answerFromCache(url, request, response)) return true;
-    const found = findDialectRoute(claims, method, url);
-    if (found === undefined) return false;
-    const http = new NodeHttpContext(request, response, host);
-    if (http.logged !== undefined) http.logged.dialectRoute = found.request;
+    const route = findDialectRoute(routes, method, url);
+    if (route === undefined) return false;
+    const http = new NodeHttpContext(request, response, services);
+    if (http.logged !== undefined) http.logged.dialectRoute = route.request;
     if (dialect.connection === "closed") response.setHeader("Connection", "close");
-    const { answer, argument, query } = found;
+    const { answer, argument, query } = route;
     if (typeof argument !== "string") respondProblem(http, argument);
     else if (method !== "POST") execute(http, answer(argument, { body: {}, query, currency }));
     else {
-      const execution = (body: unknown): void => {
+      const executeWithBody = (body: unknown): void => {
         if (isFields(body)) execute(http, answer(argument, { body, query, currency }));
         else respondProblem(http, malformed(`the body must be a JSON object; got ${describeValue(body)}`));
       };
       // The body determines which API call this is, and so which permission it needs. Do a general check of the caller
       // first, so that the body of an unauthorized request is never read.
-      authorizeRequest(host.gate, http, { keys: "any", strangers: "open" }, () =>
-        readJson(http, execution, { acceptsForms: true }),
+      authorizeRequest(services.gate, http, { keys: "any", strangers: "open" }, () =>
+        readJson(http, executeWithBody, { acceptsForms: true }),
       );
     }
     return true;

@@ -13,12 +13,12 @@ import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import type { FilledStoreState } from "../../storage/backup/restored-replicas.ts";
 import { newRestoration, restoredState } from "../../storage/backup/restored-state.ts";
 import type { Store } from "../../storage/store/port.ts";
+import { applyAllOrFail, tryApply, tryApplyEach } from "../carry-over/apply-to-restored.ts";
 import { refuseShippedRequests } from "../carry-over/carried-requests.ts";
 import { carryOverChanges, summarizeCarryOver } from "../carry-over/carry-changes.ts";
 import { keepPaymentsShared } from "../carry-over/dropped-payments.ts";
 import { repeatErasures } from "../carry-over/erasures.ts";
 import { compareForkedHistories } from "../carry-over/forked-folders.ts";
-import { applyAllOrFail, applyRestoreCommand, applyRestoreCommands } from "../carry-over/restore-commands.ts";
 import { writeOffParcels } from "../carry-over/write-off-parcels.ts";
 import { planRestore, type RestorePlan } from "../plan/restore-plan.ts";
 import type { RestoreOutcome } from "../report/carry-over-report.ts";
@@ -65,7 +65,7 @@ async function applyPlan(restored: ReplayedMarket, plan: RestorePlan): Promise<R
   const { carried, dropped } = plan;
   // Complete or discard an unfinished import first. It locks the stock, and its new items must get their ids before
   // `carried.commands` skip the ids of dropped items.
-  if (plan.endsImport) await applyRestoreCommands(restored, endImport(restored.market));
+  if (plan.endsImport) await tryApplyEach(restored, endImport(restored.market));
   // `commands` skip used numbers, and repeat access settings, erasures and the like. `changes` are those of orders.
   await applyAllOrFail(restored, carried.commands);
   const erasureCommands = await repeatErasures(restored, carried.erasures);
@@ -74,11 +74,11 @@ async function applyPlan(restored: ReplayedMarket, plan: RestorePlan): Promise<R
   const pausesOffers =
     carried.changes.length + carried.writeOffs.length + dropped.parcels.length > 0 &&
     mayMakeOffers(restored.market);
-  if (pausesOffers) await applyRestoreCommand(restored, { kind: "set-offers", isPaused: true });
+  if (pausesOffers) await tryApply(restored, { kind: "set-offers", isPaused: true });
   const changeResults = await carryOverChanges(restored, carried.changes);
   // The write-off follows the repeated cancellations, because a dropped order may have bought units that they free.
   const writtenOff = await writeOffParcels(restored, plan, changeResults);
-  if (pausesOffers) await applyRestoreCommand(restored, { kind: "set-offers", isPaused: false });
+  if (pausesOffers) await tryApply(restored, { kind: "set-offers", isPaused: false });
   // A client's retry must not place a dropped order again that was already shipped or refunded.
   await refuseShippedRequests(restored, [...dropped.parcels, ...dropped.refunds]);
   // Mark the restored orders whose payment also paid for a dropped order.

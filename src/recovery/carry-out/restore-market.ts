@@ -17,7 +17,7 @@ import {
   type FilledStoreState,
 } from "../../storage/backup/restored-replicas.ts";
 import type { Store } from "../../storage/store/port.ts";
-import { applyAllOrFail } from "../carry-over/restore-commands.ts";
+import { applyAllOrFail } from "../carry-over/apply-to-restored.ts";
 import { openAccessWarning, printLosses } from "../report/restore-text.ts";
 import { createFullDiskNotifier, type RestoreOutput } from "../sources/restore-progress.ts";
 import type { RestoreSource } from "./restore-source.ts";

@@ -8,7 +8,7 @@ import { marketState } from "../../market/state/market.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import type { FilledStoreState } from "../../storage/backup/restored-replicas.ts";
 import type { Store } from "../../storage/store/port.ts";
-import { applyAllOrFail } from "../carry-over/restore-commands.ts";
+import { applyAllOrFail } from "../carry-over/apply-to-restored.ts";
 import { isSampleMarket, planFirstOrder } from "../plan/skipped-numbers.ts";
 import type { FirstOrderNotes } from "../sources/first-order-notes.ts";
 

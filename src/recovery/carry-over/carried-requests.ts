@@ -4,7 +4,7 @@
  * The store's table `answers` holds the stored replies. A reply's `body` is the hash of its request's body, or whole batch.
  */
 
-import { equalHash } from "../../lib/hash128.ts";
+import { equalHash, type Hash128 } from "../../lib/hash128.ts";
 import type { Position } from "../../lib/units.ts";
 import { batchOrderKey } from "../../market/core/idempotency-keys.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
@@ -12,7 +12,7 @@ import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import type { Store } from "../../storage/store/port.ts";
 import { readRange } from "../../storage/store/row-ranges.ts";
 import type { KeyedRequest, ShippedOrder } from "../plan/later-history.ts";
-import { applyRestoreCommand, clientRequestId } from "./restore-commands.ts";
+import { tryApply } from "./apply-to-restored.ts";
 
 const bytesPerRead = 1024 * 1024;
 
@@ -94,6 +94,11 @@ export async function findOrderRequests(
   return requests;
 }
 
+/** The id that a command needs for its reply to be stored under a client's idempotency key. */
+export const clientRequestId = <Keyed extends { readonly key: Hash128 }>(keyed: Keyed) =>
+  // `earlier` would list the hashes under which older releases stored the same key.
+  ({ kind: "client", ...keyed, earlier: [] }) as const;
+
 /**
  * Makes the restored market refuse a retry of each order that was shipped or refunded, but that the restore drops. The commands
  * `keep-shipped-*` (features/holds/shipped-orders.ts) record the refusal under the order's hold, or else under its
@@ -106,11 +111,11 @@ export async function refuseShippedRequests(
   // Go by ascending order number. The reply to a batch's first order must be stored first, because
   // only that reply holds the hash of the whole batch.
   for (const { order: number, hold, request } of orders.toSorted((a, b) => a.order - b.order)) {
-    if (hold !== undefined) await applyRestoreCommand(restored, { kind: "keep-shipped-hold", hold, number });
+    if (hold !== undefined) await tryApply(restored, { kind: "keep-shipped-hold", hold, number });
     else if (request !== undefined) {
       const { body, ...keyed } = request;
       const id = clientRequestId(keyed);
-      await applyRestoreCommand(restored, { kind: "keep-shipped-key", id, number }, { body });
+      await tryApply(restored, { kind: "keep-shipped-key", id, number }, { body });
     }
   }
 }

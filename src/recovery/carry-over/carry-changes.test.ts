@@ -14,9 +14,9 @@ import type { OrderEvent } from "../../market/tables/order-events.ts";
 import { appendEntry, type ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import { openMemoryStore } from "../../storage/store/memory-store.ts";
 import { planChanges } from "../plan/planned-changes.ts";
+import { applyAllOrFail } from "./apply-to-restored.ts";
 import { carryOverChanges, summarizeCarryOver } from "./carry-changes.ts";
 import { findLaterChanges } from "./later-changes.ts";
-import { applyAllOrFail } from "./restore-commands.ts";
 
 const orderChangeArbitrary = fc.oneof(
   ...schema.commands

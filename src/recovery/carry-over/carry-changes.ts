@@ -18,8 +18,9 @@ import type { OrderState } from "../../market/tables/rows.ts";
 import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import type { LaterChange, UncarriedChange } from "../plan/later-history.ts";
 import type { PlannedChange } from "../plan/planned-changes.ts";
+import { tryApply } from "./apply-to-restored.ts";
+import { clientRequestId } from "./carried-requests.ts";
 import { readChangeOrigins, readPurchase } from "./later-changes.ts";
-import { applyRestoreCommand, clientRequestId } from "./restore-commands.ts";
 
 type CarryOutcome = "carried" | UncarriedChange["reason"];
 export type CarryOutcomes = Map<LaterChange, CarryOutcome>;
@@ -87,7 +88,7 @@ export async function applyCarriedChange(
   const { at } = later.row;
   if (location !== undefined && findLocation(market, location.name) === undefined) {
     const { name, sells } = location;
-    await applyRestoreCommand(restored, { kind: "add-location", name, sells }, { at });
+    await tryApply(restored, { kind: "add-location", name, sells }, { at });
   }
   const restoredOrder = present(
     (await store.ordersNumbered([orderNumberOf(change)]))[0],
@@ -107,8 +108,8 @@ export async function applyCarriedChange(
   const wasExchange = change.kind === "units-returned" && change.exchangedFor !== undefined;
   const bodyHash = isExact && !wasExchange ? request?.body : undefined;
   const repeated = { ...command, ...(id && { id }), by };
-  const options = { at, body: bodyHash, ...(rules && { rules }) };
-  const isAccepted = await applyRestoreCommand(restored, repeated, options);
+  const options = { at, body: bodyHash, ...(rules && { minRules: rules }) };
+  const isAccepted = await tryApply(restored, repeated, options);
   if (!isAccepted || !isExact) return "conflict";
   return mayBeDuplicate(later, restoredOrder) ? "possible-duplicate" : "carried";
 }

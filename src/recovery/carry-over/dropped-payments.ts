@@ -12,9 +12,9 @@ import { type OrderState, orderStateRow } from "../../market/tables/rows.ts";
 import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import type { OrdersPage } from "../../storage/store/port.ts";
 import type { DroppedPayment } from "../plan/later-history.ts";
+import { tryApply } from "./apply-to-restored.ts";
 import type { ComparedStates } from "./fork.ts";
 import { readPurchase } from "./later-changes.ts";
-import { applyRestoreCommand } from "./restore-commands.ts";
 
 const ordersPerPage = 1_000;
 
@@ -67,7 +67,7 @@ export async function keepPaymentsShared(
     // Skip an order that was not paid through the payment provider, or that only inherited its reference in an exchange.
     if (paymentWay(state, parentOf(purchaseOrders, state)) !== "provider") continue;
     // `droppedSharer` is the mark. The field `sharers` would name existing orders whose payouts to try again.
-    await applyRestoreCommand(restored, {
+    await tryApply(restored, {
       ...{ kind: "set-payment", order, purchase, sharers: [], paid: "provider", droppedSharer: sharer.order },
       ...(reference === undefined ? { digest: sharer.digest } : { reference }),
     });

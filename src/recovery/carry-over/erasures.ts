@@ -18,9 +18,9 @@ import { readEntriesAfter } from "../../storage/archive/reading/later-entries.ts
 import { readChangesAfter } from "../../storage/archive/reading/newest-state.ts";
 import type { ArchivedMarket, ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import type { Erasure, ForgetCustomer } from "../plan/later-history.ts";
+import { applyAllOrFail } from "./apply-to-restored.ts";
 import type { ComparedStates, Fork } from "./fork.ts";
 import { createRefusedErasureCheck } from "./refused-erasures.ts";
-import { applyAllOrFail } from "./restore-commands.ts";
 
 /** Finds what `history` has erased after the fork. `newest` is its newest state, and `atRestorePoint` the restored one. */
 export async function findErasures(

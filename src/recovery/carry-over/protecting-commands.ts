@@ -18,10 +18,10 @@ import { readEntriesAfter } from "../../storage/archive/reading/later-entries.ts
 import { readChangePages, readChangesAfter } from "../../storage/archive/reading/newest-state.ts";
 import type { ArchivedMarket, ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import { decodeRange } from "../../storage/store/row-ranges.ts";
+import { applyAllOrFail } from "./apply-to-restored.ts";
 import type { ComparedStates, Fork } from "./fork.ts";
 import { createAdmissionCheck } from "./past-access.ts";
 import { createRefusedErasureCheck } from "./refused-erasures.ts";
-import { applyAllOrFail } from "./restore-commands.ts";
 
 /** Each feature's hooks for a restore, which features call a *rewind*. `Feature.rewind` has their contracts. */
 const restoreHooks = schema.features.flatMap(({ rewind }) => rewind ?? []);

@@ -30,9 +30,9 @@ import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import type { DroppedParcel, LaterChange, ShippedUnits, UncarriedChange } from "../plan/later-history.ts";
 import type { RestorePlan } from "../plan/restore-plan.ts";
+import { tryApply, tryApplyEach } from "./apply-to-restored.ts";
 import { applyCarriedChange, type CarryOutcomes } from "./carry-changes.ts";
 import { findUnrecordedParcel } from "./dropped-parcels.ts";
-import { applyRestoreCommand, applyRestoreCommands } from "./restore-commands.ts";
 
 export interface WriteOffResult {
   /** The units of parcels. */
@@ -81,12 +81,11 @@ export async function writeOffParcels(
   const nettedItems = carried.nettedItems.map(nameOf);
   if (parcels.length + carried.writeOffs.length === 0)
     return { units: 0, repeatedUnits: new Map(), nettedItems, endedHolds: 0, uncarried: [] };
-  await applyRestoreCommands(restored, endExpiredHolds(market));
+  await tryApplyEach(restored, endExpiredHolds(market));
   // This map is live: it shrinks as holds end.
   const active = activeHolds(market);
   const holdsBefore = active.size;
-  for (const { hold } of parcels)
-    if (hold !== undefined) await applyRestoreCommands(restored, endHold(market, hold));
+  for (const { hold } of parcels) if (hold !== undefined) await tryApplyEach(restored, endHold(market, hold));
   const ofParcels = parcels.flatMap((parcel) => {
     const by = { note: `Shipped with order ${parcel.order} before a restore` };
     return parcel.parts.map((part) => ({ ...part, parcel, by, remaining: part.quantity }));
@@ -160,13 +159,13 @@ async function writeOffFreeUnits(restored: ReplayedMarket, writeOff: PendingWrit
   const units = Math.min(remaining, stockAt(itemWithId(restored.market, id), location).quantity);
   if (units === 0) return;
   const command = { kind: "edit-item", item: { kind: "id", id }, location, delta: -units, by };
-  if (await applyRestoreCommand(restored, command)) writeOff.remaining -= units;
+  if (await tryApply(restored, command)) writeOff.remaining -= units;
 }
 
 /** `end` returns the commands that release a hold. */
 function unitsOfHolds(restored: ReplayedMarket, holds: HoldRow[], end: typeof endHold): ReleasableUnits[] {
   return holds.flatMap(({ hold, lines }) => {
-    const release = () => applyRestoreCommands(restored, end(restored.market, hold));
+    const release = () => tryApplyEach(restored, end(restored.market, hold));
     return linePartsOf(lines).map((part) => ({ ...part, release }));
   });
 }

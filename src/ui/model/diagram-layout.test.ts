@@ -16,7 +16,7 @@ test("look-ups go to the replicas while no catalog works", () => {
 
 test("no replica is drawn as a follower while the leader is unknown", () => {
   const { links } = layOutDiagram(
-    { engine: "course", protocol: "flask", leader: null, isPartial: true },
+    { engine: "course", protocol: "flask", leader: null, hasLogGaps: true },
     processes,
   );
   assert.deepEqual(

@@ -6,7 +6,7 @@
 import type { ObservedCluster, ProcessIdentity } from "../../health/observed-cluster.ts";
 import { type Design, designs } from "../../protocol/designs.ts";
 
-type System = Pick<ObservedCluster, "engine" | "protocol" | "leader" | "isPartial">;
+type System = Pick<ObservedCluster, "engine" | "protocol" | "leader" | "hasLogGaps">;
 type LinkEnd = ProcessIdentity["role"] | "leader" | "follower";
 /** The label stands near the first end. A link that carries nothing does not exist. */
 type TierLink = readonly [LinkEnd, LinkEnd, ...carries: (string | false | undefined)[]];
@@ -95,7 +95,7 @@ export function layOutDiagram(
       .map((process, i, all) => ({ ...process, x: columnCentrePercent(i, all.length) }));
   const [upper, lower] = [row(false), row(true)];
   const running = [...upper, ...lower].filter(({ name }) => !stopped.includes(name));
-  const isLeaderKnown = system.leader !== null || !system.isPartial;
+  const isLeaderKnown = system.leader !== null || !system.hasLogGaps;
   const at = (end: LinkEnd): readonly Box[] =>
     running.filter(
       ({ name, role }) =>

@@ -21,7 +21,7 @@ test("Bazaar's outages follow from its rules, but none is predicted for a publis
 });
 
 test("no outage is concluded from what is unknown", () => {
-  assert.equal(outage({ isPartial: true }, "order-2", "order-3"), undefined);
+  assert.equal(outage({ hasLogGaps: true }, "order-2", "order-3"), undefined);
 });
 
 test("a user's own front-end causes no outage, and only Replay blames the logs for not knowing it", () => {
@@ -33,5 +33,5 @@ test("a user's own front-end causes no outage, and only Replay blames the logs f
     return [outage, problems.some(({ title }) => title.includes("partly unknown"))];
   };
   assert.deepEqual(judge({ externalTiers: [own] }), [undefined, false]);
-  assert.deepEqual(judge({ unknown: [own] }), [undefined, true]);
+  assert.deepEqual(judge({ unloggedProcesses: [own] }), [undefined, true]);
 });

@@ -2,7 +2,11 @@
  * Judges a cluster's state, for the live screens and for Replay. Bazaar's own markets are judged by the rules of their log,
  * and published systems by what their tiers hold and answer. A conclusion that needs an unknown fact is left out.
  */
-import { type ObservedCluster, seenContents, unknownProcesses } from "../../health/observed-cluster.ts";
+import {
+  type ObservedCluster,
+  reportedContents,
+  unobservedProcesses,
+} from "../../health/observed-cluster.ts";
 import {
   bySeverity,
   findProblems,
@@ -28,7 +32,7 @@ const partialStateProblem: Problem = {
 
 const isFrontendDown = (cluster: ObservedCluster): boolean =>
   !cluster.silentHosts?.length &&
-  ![...cluster.processes.filter(({ life }) => life === "ready"), ...unknownProcesses(cluster)].some(
+  ![...cluster.processes.filter(({ life }) => life === "ready"), ...unobservedProcesses(cluster)].some(
     ({ role }) => role === "frontend",
   );
 
@@ -40,12 +44,12 @@ const noFrontendProblem: Problem = {
 };
 
 function orderProblems(cluster: ObservedCluster): readonly Problem[] {
-  if (cluster.isPartial) return [partialStateProblem];
+  if (cluster.hasLogGaps) return [partialStateProblem];
   return [...(isFrontendDown(cluster) ? [noFrontendProblem] : []), ...majorityProblem(cluster)];
 }
 
 const deadTierProblems = ({ processes }: ObservedCluster): readonly Problem[] =>
-  [...seenContents(processes, "deadTiers").values()].flat().map((tier) => ({
+  [...reportedContents(processes, "deadTiers").values()].flat().map((tier) => ({
     severity: "critical",
     title: `Orders fail: the front-end takes every ${tier} server for dead`,
     outage: "Orders fail",
@@ -56,7 +60,7 @@ function judgePublished(cluster: ObservedCluster): Judgment {
   const seen = [...tierProblems(cluster), ...deadTierProblems(cluster)].toSorted(bySeverity);
   const isDown = isFrontendDown(cluster);
   // Only Replay has `unknown`. The live screens name a user's own front-end as such.
-  const isUnknown = cluster.unknown?.some(({ role }) => role === "frontend");
+  const isUnknown = cluster.unloggedProcesses?.some(({ role }) => role === "frontend");
   const ofFrontend = isDown ? [noFrontendProblem] : isUnknown ? [partialStateProblem] : [];
   const problems = findProblems(cluster, [...ofFrontend, ...seen]).filter(
     (each) => each !== unsafeProtocolProblem,

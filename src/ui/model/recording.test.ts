@@ -82,11 +82,11 @@ const replay = (
 
 test("a recording of 0.8 shows what it lacks as unknown", () => {
   const events = [makeRecordedEvent("frontend-1", { kind: "process-ready", tookMs: 1 })];
-  assert.equal(replay(events).isPartial, true, "the system");
-  assert.equal(replay(events, { engine: "course", protocol: "flask" }).isPartial, true, "the leader");
-  assert.equal(replay(events, { engine: "course", protocol: "pygmy" }).isPartial, false);
-  const { processes, unknown } = replay([makeRecordedEvent("order-1", { kind: "disk-freed" })]);
-  assert.deepEqual([processes, unknown], [[], [{ name: "order-1", role: "order", id: 1 }]]);
+  assert.equal(replay(events).hasLogGaps, true, "the system");
+  assert.equal(replay(events, { engine: "course", protocol: "flask" }).hasLogGaps, true, "the leader");
+  assert.equal(replay(events, { engine: "course", protocol: "pygmy" }).hasLogGaps, false);
+  const { processes, unloggedProcesses } = replay([makeRecordedEvent("order-1", { kind: "disk-freed" })]);
+  assert.deepEqual([processes, unloggedProcesses], [[], [{ name: "order-1", role: "order", id: 1 }]]);
 });
 
 test("a replay forgets removed replicas, and the processes and cuts of the market's earlier starts", () => {

@@ -223,10 +223,13 @@ export function clusterAfterEvents(recording: Recording, count: number): Observe
   // With etcd or PostgreSQL, other hosts may have processes too, and keep their own logs.
   const isComplete = ["embedded", "course"].includes(engine) && !processes.some(lacksLeader);
   return {
-    ...{ market, resource, engine, processes, unknown },
-    ...(protocol && { protocol, earlier: Object.values(earlier.rows).filter((row) => row !== null) }),
+    ...{ market, resource, engine, processes, unloggedProcesses: unknown },
+    ...(protocol && {
+      protocol,
+      earlierProcesses: Object.values(earlier.rows).filter((row) => row !== null),
+    }),
     ...(!hasLeader && { isLeaderless: true }),
-    isPartial: unknown.length > 0 || !isComplete,
+    hasLogGaps: unknown.length > 0 || !isComplete,
     leader: leaderName(engine, processes, unknown),
     term: Math.max(0, ...processes.map(({ term = 0 }) => term)),
     ...((links.cuts.length > 0 || links.slows.length > 0) && { links }),

@@ -2,9 +2,9 @@
 
 import {
   type ObservedCluster,
-  seenContents,
+  reportedContents,
   serverNames,
-  unknownProcesses,
+  unobservedProcesses,
 } from "../../health/observed-cluster.ts";
 import type { OrderedUnits, StockedItem } from "../../protocol/tier-contents.ts";
 
@@ -26,8 +26,8 @@ export interface StockSum {
 /** The item's units in the leader's log, or without a leader in all logs together. */
 function orderedUnits(cluster: ObservedCluster, name: string): OrderedUnits | undefined {
   // A user's own catalog does not tell its twins which of its changes are trades.
-  if (unknownProcesses(cluster).some(({ role }) => role === "catalog")) return undefined;
-  const logs = seenContents(cluster.processes, "log");
+  if (unobservedProcesses(cluster).some(({ role }) => role === "catalog")) return undefined;
+  const logs = reportedContents(cluster.processes, "log");
   const sum = { name, buy: 0, sell: 0 };
   for (const server of cluster.isLeaderless ? serverNames(cluster, "order") : [cluster.leader ?? ""]) {
     const totals = logs.get(server)?.totals;
@@ -44,7 +44,7 @@ function orderedUnits(cluster: ObservedCluster, name: string): OrderedUnits | un
  * count, and if the two agree, the rest of its change is refills.
  */
 export function stockSum(cluster: ObservedCluster, name: string): StockSum {
-  const copies = [...seenContents(cluster.processes, "stock")].flatMap(([server, { items }]) =>
+  const copies = [...reportedContents(cluster.processes, "stock")].flatMap(([server, { items }]) =>
     items
       .filter((item) => item.name === name)
       .map((item): StockedItem & { server: string } => ({ ...item, server })),

@@ -13,7 +13,7 @@ const observe = (contents: Readonly<Record<string, TierContents>>): ObservedClus
     Object.fromEntries(Object.entries(contents).map(([name, each]) => [name, { contents: each }])),
   );
 const kinds = (now: ObservedCluster, before = now): readonly string[] =>
-  lastingFindings({ ...now, earlier: before.processes }).map(({ kind }) => kind);
+  lastingFindings({ ...now, earlierProcesses: before.processes }).map(({ kind }) => kind);
 
 /** A log of `size` orders, of which only the last is shown. */
 const log = (last: number, size: number, hash = "a"): TierContents => ({
@@ -68,7 +68,7 @@ test("the worst finding comes first, and no fact is stated twice", () => {
   const logs = { "order-1": log(5, 6), "order-3": { log: { size: 7, hash: "b", from: 5, latest } } };
   assert.deepEqual(kinds(observe({ ...logs, "catalog-1": stock(-1) })), ["oversold", "differing", "missing"]);
   const oversold = observe({ "order-1": stock(-1), "catalog-1": stock(-1) });
-  const [problem] = tierProblems({ ...oversold, earlier: oversold.processes });
+  const [problem] = tierProblems({ ...oversold, earlierProcesses: oversold.processes });
   assert.equal(problem?.meaning.match(/Tux/g)?.length, 1);
 });
 
@@ -87,7 +87,7 @@ test("a catalog that is always one order ahead is not marked, but one that stays
       },
     });
   assert.deepEqual(kinds(trading(90), trading(50)), []);
-  assert.deepEqual(tierMarks({ ...trading(90), earlier: trading(90).processes }), [
+  assert.deepEqual(tierMarks({ ...trading(90), earlierProcesses: trading(90).processes }), [
     { table: "stock", row: "Tux", column: "catalog-1", word: "(1 without an order)" },
   ]);
 });
@@ -113,7 +113,10 @@ test("a request id that a restarted front-end uses again is no repeated order", 
   assert.deepEqual([kinds(startedAt(0)), kinds(startedAt(2))], [["twice", "refused"], []]);
 });
 
-const lasting = (cluster: ObservedCluster): ObservedCluster => ({ ...cluster, earlier: cluster.processes });
+const lasting = (cluster: ObservedCluster): ObservedCluster => ({
+  ...cluster,
+  earlierProcesses: cluster.processes,
+});
 const verdictOn = (cluster: ObservedCluster, promise: string): string | undefined =>
   judgeTierPromises(lasting(cluster)).find(({ title }) => title === promise)?.verdict;
 const noAnswers = { answered: 0, failed: 0, latest: [], confirmed: [], failing: {} };

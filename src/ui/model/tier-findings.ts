@@ -1,6 +1,6 @@
 /** Compares what the tiers of a published system hold with each other, and with what clients were told. */
 
-import { type ObservedCluster, seenContents } from "../../health/observed-cluster.ts";
+import { type ObservedCluster, reportedContents } from "../../health/observed-cluster.ts";
 import type { ProcessRow } from "../../protocol/process.ts";
 import type {
   ClientAnswer,
@@ -51,7 +51,7 @@ export type Finding =
 /** The quantities of each item, by the name of each catalog that has reported the item. */
 export function seenStock(rows: readonly ProcessRow[]): ReadonlyMap<string, ReadonlyMap<string, number>> {
   const stock = new Map<string, Map<string, number>>();
-  for (const [server, { items }] of seenContents(rows, "stock"))
+  for (const [server, { items }] of reportedContents(rows, "stock"))
     for (const { name, quantity } of items) stock.set(name, new Map(stock.get(name)).set(server, quantity));
   return stock;
 }
@@ -75,7 +75,7 @@ export function hasOtherOrder(log: OrderLogContents | undefined, order: SeenOrde
 }
 
 function logDifferences(rows: readonly ProcessRow[], leader: string | null): readonly Finding[] {
-  const logs = seenContents(rows, "log");
+  const logs = reportedContents(rows, "log");
   const all = [...logs.values()];
   const found = orderNumbers(all).flatMap((number): readonly Finding[] => {
     const copies = all.flatMap((log) => orderIn(log, number) ?? []);
@@ -96,7 +96,7 @@ function logDifferences(rows: readonly ProcessRow[], leader: string | null): rea
   const older = [...logs]
     .filter(([, a]) => all.some((b) => gaps(a) > gaps(b) || (a.size === b.size && a.hash !== b.hash)))
     .map(([server]): Finding => ({ kind: "older-orders", server }));
-  const [clients] = seenContents(rows, "clients").values();
+  const [clients] = reportedContents(rows, "clients").values();
   const lost = (clients?.confirmed ?? []).flatMap((order): readonly Finding[] => {
     const kept = orderIn(logs.get(leader ?? ""), order.number);
     if (leader === null || kept === undefined || (kept !== null && isSameOrder(kept, order))) return [];
@@ -107,12 +107,12 @@ function logDifferences(rows: readonly ProcessRow[], leader: string | null): rea
 
 /** Compares the orders with the requests. A former front-end's requests do not count, because their ids are in use again. */
 function requestDifferences(rows: readonly ProcessRow[]): readonly Finding[] {
-  const [{ startedAt = Number.POSITIVE_INFINITY, refused = [] } = {}] = seenContents(
+  const [{ startedAt = Number.POSITIVE_INFINITY, refused = [] } = {}] = reportedContents(
     rows,
     "clients",
   ).values();
-  const logs = seenContents(rows, "log");
-  return [...seenContents(rows, "executions")].flatMap(([server, { latest, repeated }]) => [
+  const logs = reportedContents(rows, "log");
+  return [...reportedContents(rows, "executions")].flatMap(([server, { latest, repeated }]) => [
     ...repeated
       .filter(
         (pair) => pair[0].at >= startedAt && !pair.every((order) => hasOtherOrder(logs.get(server), order)),
@@ -129,7 +129,7 @@ function requestDifferences(rows: readonly ProcessRow[]): readonly Finding[] {
 export function findDifferences(cluster: ObservedCluster): readonly Finding[] {
   const { processes, leader, isLeaderless } = cluster;
   const stock = seenStock(processes);
-  const [cache] = seenContents(processes, "cache").values();
+  const [cache] = reportedContents(processes, "cache").values();
   const stale = (cache?.first ?? [])
     .flatMap(({ items }) => items)
     .filter(
@@ -164,14 +164,14 @@ export const severityRank: Readonly<Record<Finding["kind"], number>> = {
 
 /** The requests that fail, and the differences that have lasted, the worst first. */
 export function lastingFindings(cluster: ObservedCluster): readonly Finding[] {
-  const [clients] = seenContents(cluster.processes, "clients").values();
+  const [clients] = reportedContents(cluster.processes, "clients").values();
   const failing = (["order", "look-up", "search", "query"] as const).flatMap(
     (requestKind): readonly Finding[] => {
       const run = clients?.failing[requestKind];
       return run === undefined ? [] : [{ kind: "failing", requestKind, ...run }];
     },
   );
-  const earlier = findDifferences({ ...cluster, processes: cluster.earlier ?? [] });
+  const earlier = findDifferences({ ...cluster, processes: cluster.earlierProcesses ?? [] });
   const before = new Set(earlier.map((finding) => JSON.stringify(finding)));
   // Removing each match also drops repetitions: an item can be cached alone, and in the reply to a search.
   return [

@@ -1,5 +1,5 @@
 /** Says where the screen Tiers marks each finding. The header announces the same findings, so none of them lacks a mark. */
-import { type ObservedCluster, seenContents } from "../../health/observed-cluster.ts";
+import { type ObservedCluster, reportedContents } from "../../health/observed-cluster.ts";
 import { type Finding, hasOtherOrder, lastingFindings, orderIn } from "./tier-findings.ts";
 import { orderText } from "./tier-verdicts.ts";
 
@@ -31,7 +31,7 @@ function marksOf(finding: Finding, { processes }: ObservedCluster): readonly Mar
       return [inLog(finding.server, finding.order.number, finding.kind)];
     case "twice": {
       const { server, order, firstNumber } = finding;
-      const log = seenContents(processes, "log").get(server);
+      const log = reportedContents(processes, "log").get(server);
       return [firstNumber, order.number]
         .filter((number) => !hasOtherOrder(log, { ...order, number }))
         .map((number) => inLog(server, number, "twice"));
@@ -39,7 +39,7 @@ function marksOf(finding: Finding, { processes }: ObservedCluster): readonly Mar
     case "missing":
       return [inLog(finding.server, finding.number, "missing")];
     case "differing":
-      return [...seenContents(processes, "log")]
+      return [...reportedContents(processes, "log")]
         .filter(([, log]) => orderIn(log, finding.number))
         .map(([server]) => inLog(server, finding.number, "differs"));
     case "behind":

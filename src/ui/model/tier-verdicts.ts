@@ -1,6 +1,6 @@
 /** Words the findings about a published system (tier-findings.ts): as problems, and as verdicts on its own promises. */
 
-import { type ObservedCluster, seenContents, serverNames } from "../../health/observed-cluster.ts";
+import { type ObservedCluster, reportedContents, serverNames } from "../../health/observed-cluster.ts";
 import type { Problem } from "../../health/problems.ts";
 import { countWithNoun } from "../../protocol/process-events.ts";
 import type { SeenOrder } from "../../protocol/tier-contents.ts";
@@ -119,9 +119,9 @@ interface ComparedPromise extends Pick<TierVerdict, "title" | "text"> {
 /** The promises that this system's documents can express. Pygmy has no order numbers, and replicates no orders. */
 function comparedPromises(cluster: ObservedCluster): readonly ComparedPromise[] {
   const { processes, leader, isLeaderless } = cluster;
-  const [clients] = seenContents(processes, "clients").values();
-  const [cache] = seenContents(processes, "cache").values();
-  const [logs, catalogs] = [seenContents(processes, "log"), seenContents(processes, "stock")];
+  const [clients] = reportedContents(processes, "clients").values();
+  const [cache] = reportedContents(processes, "cache").values();
+  const [logs, catalogs] = [reportedContents(processes, "log"), reportedContents(processes, "stock")];
   const stock = seenStock(processes);
   const sums = [...stock.keys()].map((name) => stockSum(cluster, name));
   const unseenCatalogs = serverNames(cluster, "catalog").filter((name) => !catalogs.has(name));
@@ -191,7 +191,7 @@ function comparedPromises(cluster: ObservedCluster): readonly ComparedPromise[] 
 /** Judges a published system's promises. A promise about several servers holds only if all of them are seen. */
 export function judgeTierPromises(cluster: ObservedCluster): readonly TierVerdict[] {
   const [lasting, current] = [lastingFindings(cluster), findDifferences(cluster)];
-  const [clients] = seenContents(cluster.processes, "clients").values();
+  const [clients] = reportedContents(cluster.processes, "clients").values();
   const answered: TierVerdict = {
     title: "Answered",
     text: "No request of a client fails.",

@@ -72,7 +72,7 @@ export function applyFrame(state: ViewState, frame: Frame): ViewState {
       if (cluster.engine !== "course") return next;
       const earlier = state.statuses.findLast((status) => status.at <= at - differenceLastsMs)?.rows;
       const statuses = [...state.statuses, { at, rows: cluster.processes }].slice(-statusesMax);
-      return { ...next, cluster: { ...cluster, earlier }, statuses };
+      return { ...next, cluster: { ...cluster, earlierProcesses: earlier }, statuses };
     }
     case "events":
       return { ...state, events: lastEvents([...state.events, ...frame.events], eventsMax), at: frame.at };

@@ -17,7 +17,7 @@ import type { Browser, Page } from "playwright-core";
 import type { Market } from "../../../lab/harness/market.ts";
 import { eventually, poll } from "../../../lab/harness/wait.ts";
 import { testSeed } from "../../../scripts/test-seed.ts";
-import { type ObservedCluster, seenContents } from "../../../src/health/observed-cluster.ts";
+import { type ObservedCluster, reportedContents } from "../../../src/health/observed-cluster.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { byDepth } from "../../../src/lib/depth.test-support.ts";
 import { choosePort } from "../../../src/lib/net/choose-port.test-support.ts";
@@ -138,7 +138,7 @@ async function assertBazaarStatements({ market, page, lives, history }: Trial): 
   // A client that is not served cannot tell who leads. The console must still name no stopped process.
   const statements = (cluster: ObservedCluster): object => ({
     lives: Object.fromEntries(cluster.processes.map(({ name, life }) => [name, life])),
-    sells: cluster.isPartial ? "unknown" : judgeCluster(cluster).outage === undefined,
+    sells: cluster.hasLogGaps ? "unknown" : judgeCluster(cluster).outage === undefined,
     leader: sells || lives[cluster.leader ?? ""] !== "ready" ? cluster.leader : null,
   });
   let [found, expected]: [object, object] = [{}, {}];
@@ -185,7 +185,9 @@ function findingText(finding: Finding): string {
 }
 
 const cachedItems = ({ processes }: ObservedCluster): readonly { name: string; quantity: number }[] =>
-  [...seenContents(processes, "cache").values()].flatMap(({ first }) => first.flatMap(({ items }) => items));
+  [...reportedContents(processes, "cache").values()].flatMap(({ first }) =>
+    first.flatMap(({ items }) => items),
+  );
 
 const claimsOf = (cluster: ObservedCluster): Claims => ({
   cached: cachedItems(cluster).map(({ name }) => name),
@@ -195,12 +197,12 @@ const claimsOf = (cluster: ObservedCluster): Claims => ({
 
 /** What the console states about a published system, in the witness's notation. */
 function tierStatements(cluster: ObservedCluster): object {
-  const [clients] = seenContents(cluster.processes, "clients").values();
-  const logs = [...seenContents(cluster.processes, "log")].map(([name, { latest }]) => [
+  const [clients] = reportedContents(cluster.processes, "clients").values();
+  const logs = [...reportedContents(cluster.processes, "log")].map(([name, { latest }]) => [
     name,
     Object.fromEntries(latest.map((order) => [order.number, `${order.quantity} ${order.name}`])),
   ]);
-  const stock = [...seenContents(cluster.processes, "stock")];
+  const stock = [...reportedContents(cluster.processes, "stock")];
   return {
     lives: Object.fromEntries(cluster.processes.map(({ name, life }) => [name, life])),
     logs: Object.fromEntries(logs),

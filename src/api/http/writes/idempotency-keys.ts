@@ -12,7 +12,7 @@ import { createHmacFunction, type Hmac, isSameSignature } from "../../../lib/hma
 import { type OrderNumber, type SessionId, sessionId } from "../../../lib/units.ts";
 import type { ClientKeyId, RequestId } from "../../../market/values/request-id.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { latestRestoreAffectingOrder, type Restoration } from "../../../protocol/restoration.ts";
+import { lastRestoreFromBeforeOrder, type Restoration } from "../../../protocol/restoration.ts";
 
 /** An idempotency key that a client has chosen itself. */
 export interface ChosenKey {
@@ -76,7 +76,7 @@ export class IdempotencyKeys {
   orderSecret(number: OrderNumber): string {
     // After a restore from backup, order numbers are reused. The secret of a lost order must not give access to a new
     // order with the same number.
-    const since = latestRestoreAffectingOrder(this.#restorations, number)?.resumedAfter;
+    const since = lastRestoreFromBeforeOrder(this.#restorations, number)?.resumedAfter;
     return this.#hmac(since === undefined ? `order:${number}` : `order:${since}:${number}`).slice(0, 32);
   }
 

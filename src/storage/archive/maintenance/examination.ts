@@ -9,7 +9,7 @@ import type { MarketObjects } from "../objects/objects.ts";
 import { listSegments, type Segment } from "../objects/segment.ts";
 import type { MaintenanceFindings } from "./findings.ts";
 import { type ArchiveInventory, summarizeRestorability } from "./inventory.ts";
-import { verifyCopies } from "./verification.ts";
+import { verifyCopies } from "./verify-objects.ts";
 
 /**
  * The result of examining an archive: a list of its undamaged contents (with consecutive log segments merged), its

@@ -28,7 +28,7 @@ import { reportAbandonedTimelines } from "./abandoned-timelines.ts";
 import { type ArchiveExamination, examineArchive } from "./examination.ts";
 import { type MaintenanceFindings, readFindings, resetFindings, writeFindings } from "./findings.ts";
 import { checkFolderMarker } from "./folder-marker.ts";
-import { verifySegments } from "./verification.ts";
+import { verifySegments } from "./verify-objects.ts";
 
 /**
  * The maximum length of `surveyors`, the stored list of replicas that have examined the archive. No market has this

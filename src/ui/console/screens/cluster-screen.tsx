@@ -1,7 +1,7 @@
 /** The cluster screen: current problems with advice, then the cluster as a diagram and as a table. */
 import type { JSX } from "preact";
 import { quorumStatusOf } from "../../../health/majority.ts";
-import { type ObservedCluster, unknownProcesses } from "../../../health/observed-cluster.ts";
+import { type ObservedCluster, unobservedProcesses } from "../../../health/observed-cluster.ts";
 import { type Problem, unsafeProtocolProblem } from "../../../health/problems.ts";
 import type { ProcessRow } from "../../../protocol/process.ts";
 import { judgeCluster } from "../../model/judge-cluster.ts";
@@ -81,7 +81,9 @@ function Problems(props: ScreenProps & ReplayModeProps & { readonly cluster: Obs
 
 /** The length of the longest reported log, or without a leader the sum of all logs. Undefined if a needed count is missing. */
 function totalOrders(cluster: ObservedCluster): number | undefined {
-  const servers = [...cluster.processes, ...unknownProcesses(cluster)].filter(({ role }) => role === "order");
+  const servers = [...cluster.processes, ...unobservedProcesses(cluster)].filter(
+    ({ role }) => role === "order",
+  );
   const counts = cluster.processes.flatMap(({ role, orders = [] }) => (role === "order" ? orders : []));
   if (counts.length < (cluster.isLeaderless ? servers.length : 1)) return undefined;
   return cluster.isLeaderless ? counts.reduce((a, b) => a + b, 0) : Math.max(...counts);
@@ -132,7 +134,7 @@ function ProcessTable({ cluster }: { readonly cluster: ObservedCluster }): JSX.E
     ...(isPublished ? [] : progress(row)),
     hits(row),
     row.rssBytes === undefined ? "–" : formatMemory(row.rssBytes),
-    cluster.isPartial ? "–" : formatInteger(row.restarts),
+    cluster.hasLogGaps ? "–" : formatInteger(row.restarts),
   ];
   return (
     <Table
@@ -153,7 +155,7 @@ function ProcessTable({ cluster }: { readonly cluster: ObservedCluster }): JSX.E
           ))}
         </tr>
       ))}
-      {unknownProcesses(cluster).map(({ name }) => (
+      {unobservedProcesses(cluster).map(({ name }) => (
         <tr key={name}>
           <th scope="row">{name}</th>
           <td colSpan={columns.length - 1}>unknown</td>

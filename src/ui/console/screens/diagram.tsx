@@ -8,7 +8,7 @@ import type { ComponentChildren, JSX } from "preact";
 import {
   type ObservedCluster,
   type ProcessIdentity,
-  unknownProcesses,
+  unobservedProcesses,
 } from "../../../health/observed-cluster.ts";
 import type { ClusterStatus, ProcessRow } from "../../../protocol/process.ts";
 import { type DiagramLink, layOutDiagram } from "../../model/diagram-layout.ts";
@@ -103,7 +103,7 @@ export function Diagram(props: {
   const stopped = cluster.processes.filter(({ life }) => life !== "ready").map(({ name }) => name);
   const { upper, lower, links } = layOutDiagram(
     cluster,
-    [...cluster.processes, ...unknownProcesses(cluster)],
+    [...cluster.processes, ...unobservedProcesses(cluster)],
     stopped,
   );
   const box = ({ name }: ProcessIdentity): JSX.Element => {

@@ -1,6 +1,6 @@
 /** What the tiers of a published system hold, side by side, and what their clients were told. */
 import type { JSX } from "preact";
-import { type ObservedCluster, seenContents, serverNames } from "../../../health/observed-cluster.ts";
+import { type ObservedCluster, reportedContents, serverNames } from "../../../health/observed-cluster.ts";
 import type { ClientAnswer } from "../../../protocol/tier-contents.ts";
 import { stockSum } from "../../model/stock-sums.ts";
 import { orderIn, orderNumbers, seenStock } from "../../model/tier-findings.ts";
@@ -51,7 +51,7 @@ function Picture(props: {
 }
 
 function CachePicture({ cluster, marks }: PictureProps): JSX.Element {
-  const [cache] = seenContents(cluster.processes, "cache").values();
+  const [cache] = reportedContents(cluster.processes, "cache").values();
   const [stock, catalogs] = [seenStock(cluster.processes), serverNames(cluster, "catalog")];
   const rows = (cache?.first ?? []).flatMap(({ topic, items }, place): readonly (readonly Cell[])[] => {
     if (items.length === 0)
@@ -75,7 +75,7 @@ function CachePicture({ cluster, marks }: PictureProps): JSX.Element {
 }
 
 function OrderLogsPicture({ cluster, marks }: PictureProps): JSX.Element {
-  const [logs, servers] = [seenContents(cluster.processes, "log"), serverNames(cluster, "order")];
+  const [logs, servers] = [reportedContents(cluster.processes, "log"), serverNames(cluster, "order")];
   const cell = (server: string, number: number): Cell => {
     const order = orderIn(logs.get(server), number);
     return [order === null ? "–" : order && orderText(order), wordsAt(marks, number, server)];
@@ -114,7 +114,7 @@ function StockPicture({ cluster, marks }: PictureProps): JSX.Element {
     const sum: Cell = [expected, wordsAt(marks, name, "Sum")];
     return [[name, wordsAt(marks, name)], [first], signed(refills), signed(orders), sum, ...held];
   });
-  const [stock] = seenContents(cluster.processes, "stock").values();
+  const [stock] = reportedContents(cluster.processes, "stock").values();
   const note =
     stock === undefined
       ? "unknown"
@@ -143,7 +143,7 @@ function answerText({ status, reason, item, order, cache }: ClientAnswer, hasNum
 }
 
 function AnswersPicture({ cluster, marks }: PictureProps): JSX.Element {
-  const [clients] = seenContents(cluster.processes, "clients").values();
+  const [clients] = reportedContents(cluster.processes, "clients").values();
   const latest = clients?.latest.toReversed() ?? [];
   const olderFailures = Object.entries(clients?.failing ?? {})
     .flatMap(([kind, run]) => (wordsAt(marks, kind) ? run.last : []))

@@ -8,32 +8,24 @@ import { accessSince, correctionsSince } from "../../market/versions.ts";
 import { restoreActor } from "../../storage/archive/reading/irreversible.ts";
 import { appendEntry, type ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 
-/** The lowest version of the market's rules under which a restore applies a command, except in `applyAllOrFail`. */
-const rulesForRestoreCommands = correctionsSince;
-/** The first rules version that records who sent a command. */
-const rulesForActors = accessSince;
+const minRulesForActors = accessSince;
 
-interface ApplyRestoreCommandOptions {
+interface ApplyOptions {
   /** The command's time. The default is the time of the restore point, so that no scheduled sale begins or ends. */
   readonly at?: number;
   /** The rules version to which the market is upgraded before the command runs, unless it has a later one. */
-  readonly rules?: number;
+  readonly minRules?: number;
   /** The hash of the original request's body, to be stored with the reply (see `appendEntry`). */
   readonly body?: Hash128 | undefined;
 }
 
-/** The id that a command needs for its reply to be stored under a client's idempotency key. */
-export const clientRequestId = <Keyed extends { readonly key: Hash128 }>(keyed: Keyed) =>
-  // `earlier` would list the hashes under which older releases stored the same key.
-  ({ kind: "client", ...keyed, earlier: [] }) as const;
-
 /** Returns whether the market accepted the command. */
-export async function applyRestoreCommand<Given extends AnyCommand>(
+export async function tryApply<Given extends AnyCommand>(
   restored: ReplayedMarket,
   command: Given,
-  { at = restored.atMs, rules = rulesForRestoreCommands, body }: ApplyRestoreCommandOptions = {},
+  { at = restored.atMs, minRules = correctionsSince, body }: ApplyOptions = {},
 ): Promise<boolean> {
-  const version = Math.max(rules, requiredRules(command));
+  const version = Math.max(minRules, requiredRules(command));
   if (version > restored.market.rules.version)
     await appendEntry(restored, { at: restored.atMs, commands: [{ kind: "adopt-rules", version }] });
   const withActor: AnyCommand = { ...command, by: { ...command.by, ...restoreActor } };
@@ -41,12 +33,8 @@ export async function applyRestoreCommand<Given extends AnyCommand>(
   return reply?.kind !== "refused";
 }
 
-/** Applies the commands in order, ignoring refusals. */
-export async function applyRestoreCommands(
-  restored: ReplayedMarket,
-  commands: Iterable<AnyCommand>,
-): Promise<void> {
-  for (const command of commands) await applyRestoreCommand(restored, command);
+export async function tryApplyEach(restored: ReplayedMarket, commands: Iterable<AnyCommand>): Promise<void> {
+  for (const command of commands) await tryApply(restored, command);
 }
 
 /**
@@ -57,9 +45,12 @@ export async function applyAllOrFail(
   restored: ReplayedMarket,
   commands: readonly AnyCommand[],
 ): Promise<void> {
-  const rules = commands.reduce((most, command) => Math.max(most, requiredRules(command)), rulesForActors);
+  const minRules = commands.reduce(
+    (most, command) => Math.max(most, requiredRules(command)),
+    minRulesForActors,
+  );
   for (const command of commands) {
-    const isAccepted = await applyRestoreCommand(restored, command, { rules });
+    const isAccepted = await tryApply(restored, command, { minRules });
     assert(isAccepted, () => `the restored market refuses ${command.kind}`);
   }
 }

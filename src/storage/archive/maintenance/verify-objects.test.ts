@@ -16,7 +16,7 @@ import { countRestoredOrders, isArchiveHealthy, SimulatedMarket } from "../simul
 import { resetFindings } from "./findings.ts";
 import { checkFolderMarker } from "./folder-marker.ts";
 import { describeSpans, listArchiveInventory, restorableSpans } from "./inventory.ts";
-import { verifySegments } from "./verification.ts";
+import { verifySegments } from "./verify-objects.ts";
 
 async function startArchivingMarket(t: TestContext) {
   const objects = new MemoryObjects();

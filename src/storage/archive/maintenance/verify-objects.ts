@@ -41,26 +41,27 @@ function rethrowUnlessPersistent(
 
 /**
  * Verifies the segments that are new since the last run, newest first, and then older segments with the rest of the
- * read budget. `end` is approximately the newest archived log index.
+ * read budget.
  */
 export async function verifySegments(
   objects: MarketObjects,
   findings: MaintenanceFindings,
-  end: number,
+  approximateLastIndex: number,
   nowMs: number,
 ): Promise<void> {
-  const left = { segments: readBudget.segments as number, bytes: readBudget.segmentBytes };
-  const read = async (segment: Segment): Promise<boolean> => {
+  const budgetLeft = { segments: readBudget.segments as number, bytes: readBudget.segmentBytes };
+  const isIntact = async (segment: Segment): Promise<boolean> => {
     const bytes = await getIfPresent(objects, segment.key);
-    left.bytes -= bytes?.length ?? 0;
+    budgetLeft.bytes -= bytes?.length ?? 0;
     // A missing segment is not counted as damage here. The next listing of the archive shows whether it was pruned on
     // purpose, or leaves a gap.
     return bytes === undefined || (await isSegmentIntact(segment, bytes));
   };
   const verify = async (segment: Segment): Promise<void> => {
-    left.segments--;
+    budgetLeft.segments--;
     const onFailure = (error: unknown): void => rethrowUnlessPersistent(findings, segment.key, nowMs, error);
-    if (await readWithRetries(objects, () => read(segment), onFailure)) delete findings.damaged[segment.key];
+    if (await readWithRetries(objects, () => isIntact(segment), onFailure))
+      delete findings.damaged[segment.key];
     else findings.damaged[segment.key] = segment.last;
     findings.verifiedThrough = Math.max(findings.verifiedThrough, segment.last);
   };
@@ -69,25 +70,29 @@ export async function verifySegments(
    * which segments are still unread, or 0 if all were read.
    */
   const verifyBetween = async (from: number, below: number): Promise<number> => {
-    const unread = await newestSegments(objects, { from, below, end }, left.segments + 1);
-    while (unread.length > 0 && left.segments > 0 && left.bytes > 0)
-      await Promise.all(unread.splice(0, Math.min(concurrentReads, left.segments)).map(verify));
+    const unread = await newestSegments(
+      objects,
+      { from, below, approximateLastIndex },
+      budgetLeft.segments + 1,
+    );
+    while (unread.length > 0 && budgetLeft.segments > 0 && budgetLeft.bytes > 0)
+      await Promise.all(unread.splice(0, Math.min(concurrentReads, budgetLeft.segments)).map(verify));
     return (unread[0]?.last ?? -1) + 1;
   };
 
   const { verifiedThrough, sweep } = findings;
   const unreadBelow = await verifyBetween(verifiedThrough + 1, Number.POSITIVE_INFINITY);
   const hasPassed = (sinceMs: number, ms: number): boolean => Math.abs(nowMs - sinceMs) >= ms;
-  const isSmall = sweep.continuedMs === sweep.begunMs;
-  const begun = { begunMs: nowMs, continuedMs: nowMs };
-  if (verifiedThrough === 0 || unreadBelow > 0) findings.sweep = { ...begun, below: unreadBelow };
-  else if (sweep.below > 0 && hasPassed(sweep.continuedMs, readBudget.periodMs))
-    findings.sweep = { ...sweep, continuedMs: nowMs, below: await verifyBetween(1, sweep.below) };
-  else if (
-    sweep.below === 0 &&
-    hasPassed(sweep.begunMs, isSmall ? readBudget.periodMs : largeArchiveSweepEveryMs)
-  )
-    findings.sweep = { ...begun, below: await verifyBetween(1, verifiedThrough + 1) };
+  const newSweep = { begunMs: nowMs, continuedMs: nowMs };
+  const isFirstRun = verifiedThrough === 0;
+  const isSweepUnfinished = sweep.below > 0;
+  const tookOneRun = sweep.continuedMs === sweep.begunMs;
+  if (isFirstRun || unreadBelow > 0) findings.sweep = { ...newSweep, below: unreadBelow };
+  else if (isSweepUnfinished) {
+    if (hasPassed(sweep.continuedMs, readBudget.periodMs))
+      findings.sweep = { ...sweep, continuedMs: nowMs, below: await verifyBetween(1, sweep.below) };
+  } else if (hasPassed(sweep.begunMs, tookOneRun ? readBudget.periodMs : largeArchiveSweepEveryMs))
+    findings.sweep = { ...newSweep, below: await verifyBetween(1, verifiedThrough + 1) };
 }
 
 /**
@@ -96,12 +101,12 @@ export async function verifySegments(
  */
 async function newestSegments(
   objects: MarketObjects,
-  { from, below, end }: { readonly from: number; readonly below: number; readonly end: number },
+  { from, below, approximateLastIndex }: Readonly<Record<"from" | "below" | "approximateLastIndex", number>>,
   count: number,
 ): Promise<Segment[]> {
   let found: Segment[] = [];
   for (let top = below, width = readBudget.segments; top > from && found.length < count; width *= 4) {
-    const bottom = Math.max(from, Math.min(top, end) - width);
+    const bottom = Math.max(from, Math.min(top, approximateLastIndex) - width);
     const window: Segment[] = [];
     for await (const segment of segmentsFrom(objects, bottom)) {
       if (segment.last >= top) break;
@@ -126,21 +131,22 @@ export async function verifyCopies(
   const listed = await listCopies(objects);
   const { damaged, verifiedCopy } = findings;
   const copies = listed.copies.filter(hasAllParts).reverse();
-  const isSound = (copy: FullCopy): Promise<boolean | undefined> =>
+  const isIntact = (copy: FullCopy): Promise<boolean | undefined> =>
     readWithRetries(
       objects,
       async () => (await findCopyDamage(objects, copy)) === undefined,
       (error) => rethrowUnlessPersistent(findings, copy.folder, nowMs, error),
     );
-  if (findings.survey === undefined)
+  const isStartingOver = findings.survey === undefined;
+  if (isStartingOver)
     for (const copy of copies)
-      if (copy.folder in damaged && (await isSound(copy))) delete damaged[copy.folder];
+      if (copy.folder in damaged && (await isIntact(copy))) delete damaged[copy.folder];
   for (const copy of copies) {
     const { folder, bytes, index } = copy;
     if (folder in damaged) continue;
     const pauseMs = Math.ceil(bytes / readBudget.copyBytes) * readBudget.periodMs;
     if (verifiedCopy?.folder === folder && Math.abs(nowMs - verifiedCopy.atMs) < pauseMs) break;
-    if (await isSound(copy)) {
+    if (await isIntact(copy)) {
       findings.verifiedCopy = { folder, atMs: nowMs };
       break;
     }
