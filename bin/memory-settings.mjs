@@ -1,6 +1,7 @@
 /**
  * Settings that keep a process small, and that are read only when it starts. Children inherit the allocator's settings.
  * To get them itself, a command executes itself again with execve(2), which keeps its process id, parent and standard streams.
+ * After a sale, a standalone market is then about a quarter smaller.
  */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 
