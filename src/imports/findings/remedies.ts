@@ -19,6 +19,10 @@ export function remedy(onCommandLine: string, offered: Remedy, labelPrefix = "")
   return { ...byInterface(onCommandLine, `${labelPrefix}“${offered.label}”`), remedies: [offered] };
 }
 
+/** Quotes a heading or a name that the user copies into a command. A shell expands `$`, `!` and "`" in double quotes. */
+export const quoteArgument = (text: string): string =>
+  /[$!`]/.test(text) ? quoteForShell(text) : JSON.stringify(text);
+
 /** Builds a remedy that sets `parameter` to `value`. The command line shows it as a flag, such as `--similar new`. */
 const flagRemedy = (parameter: string, value: string, label: string): Phrase =>
   remedy(`${flagOf(parameter)} ${quoteForShell(value)}`, { parameter, value, label });
@@ -32,7 +36,7 @@ export const jobLabels = {
   count: "Count the stock",
 } as const;
 export function jobRemedy(job: keyof typeof jobLabels): Phrase {
-  const command = `\`bazaar ${job === "edit" ? "import" : job}\``;
+  const command = `\`bazaar ${{ edit: "import", receive: "receive --delivery NAME", count: "count" }[job]}\``;
   return remedy(command, { parameter: "job", value: job, label: jobLabels[job] });
 }
 
@@ -68,14 +72,12 @@ export const chooseSheet = (onCommandLine: string, names: readonly string[]): Ph
 /** Removes a phrase's words, so that a finding offers its remedies without naming them in the sentence. */
 export const unworded = (words: Phrase): Phrase => ({ ...words, message: "", text: "" });
 
-export const askForEncoding = unworded(
-  remedy("", { parameter: "encoding", value: "", input: "text", label: "Name the encoding" }),
-);
-
-/** Offers to remove all `sameLocation` parameters. Each of them reads a location of the file as one of the market. */
-export const forgetRenamings = unworded(
-  remedy("", { parameter: "sameLocation", label: "Import without renamed locations" }),
-);
+export const askForEncoding = remedy("--encoding NAME", {
+  parameter: "encoding",
+  value: "",
+  input: "text",
+  label: "Name the encoding",
+});
 
 export const skipUnknown = remedy("--skip-unknown", {
   parameter: "skipUnknown",
@@ -83,9 +85,16 @@ export const skipUnknown = remedy("--skip-unknown", {
   label: "Skip unknown items",
 });
 
+const parameterWords = {
+  sheet: "the chosen sheet",
+  location: "the chosen location",
+  sameLocation: "renamed locations",
+  setStock: "replacing the stock",
+} as const;
+
 /** Offers to repeat the import without this parameter. */
-export const without = (parameter: "sheet" | "location" | "setStock"): Phrase => {
-  const what = parameter === "setStock" ? "replacing the stock" : `the chosen ${parameter}`;
+export const without = (parameter: keyof typeof parameterWords): Phrase => {
+  const what = parameterWords[parameter];
   const remedies = [{ parameter, label: `Import without ${what}` }];
   return { ...byInterface(flagOf(parameter), what), remedies };
 };

@@ -7,6 +7,7 @@ import { isCurrency } from "../../market/definition/currency.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { mayMeanCurrency, ordinaryWordPattern } from "../cells/currency-signs.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
+import { changesOnlyStock } from "../findings/job.ts";
 import { jobRemedy, without } from "../findings/remedies.ts";
 import { remarkPattern } from "../map/heading-key.ts";
 import { columnRemedy, findFieldByName, type ItemField, numberFields } from "./columns/item-fields.ts";
@@ -42,7 +43,7 @@ export function unclearNumberColumns(
 /** Returns the first problem that remains when the columns are settled. */
 export function headerProblem(
   header: TableHeader,
-  { currency, location }: ItemFileOptions,
+  { currency, location, job }: ItemFileOptions,
 ): Finding | undefined {
   const { columns, headings, perLocationColumns } = header;
   const headingOf = (field: ItemField): string => headings[columns.get(field) ?? -1] ?? "";
@@ -52,7 +53,7 @@ export function headerProblem(
     return finding.tooLarge`The file has columns for ${perLocationColumns.length} locations, and a market can have ${requestLimits.locationsMax}. Delete some.`;
   const field = numberFields.find((one) => namesWrongCurrency(headingOf(one), one, currency));
   if (field !== undefined)
-    return finding.unclearHeading`The column ${{ heading: headingOf(field) }} ${isPrice(field) ? `is not in ${currency}, the market's currency` : "has amounts of money, not numbers of units"}. Choose another with ${columnRemedy(field)}, or none with ${columnRemedy(field, "")}.`;
+    return finding.unclearHeading`The column ${{ heading: headingOf(field) }} ${isPrice(field) ? `is not in ${currency}, the market's currency` : "has amounts of money, not numbers of units"}. Choose another with ${columnRemedy(field)}${changesOnlyStock(job) ? "" : phrase`, or none with ${columnRemedy(field, "")}`}.`;
   if (isOwnExport(header) && (location !== undefined || columns.has("location")))
     return finding.wrongOption`In an exported file, each location has its own column, such as "quantity @ north". Leave out ${location === undefined ? phrase`the column of locations with ${columnRemedy("location", "")}` : without("location")}, or delete the column "as exported".`;
   if (location !== undefined && perLocationColumns.length > 0 && !columns.has("quantity"))

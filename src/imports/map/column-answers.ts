@@ -8,7 +8,7 @@
  */
 
 import { Finding, finding, type Phrase, quoteCellText } from "../findings/finding.ts";
-import { byInterface, remedy, unworded } from "../findings/remedies.ts";
+import { byInterface, quoteArgument, remedy, unworded } from "../findings/remedies.ts";
 import { headingCharactersMax, normalizeHeading } from "./heading-key.ts";
 
 /** The *fields* of one kind of table: what its columns can hold, such as the price. */
@@ -96,7 +96,8 @@ function findColumn(name: string, column: string, headings: readonly string[]): 
  * no column. Without `column`, the user chooses one: by its number, unless the table `hasHeadings`.
  */
 export function answerRemedy(name: string, column?: string | number, hasHeadings = true): Phrase {
-  const flag = `--column ${name}=${JSON.stringify(column) ?? (hasHeadings ? '"HEADING"' : "NUMBER")}`;
+  const placeholder = hasHeadings ? '"HEADING"' : "NUMBER";
+  const flag = `--column ${name}=${typeof column === "string" ? quoteArgument(column) : (column ?? placeholder)}`;
   const control = { parameter: "column", value: `${name}=${column ?? ""}`, label: labelOf(name, column) };
   return remedy(flag, column === undefined ? { ...control, input: "heading" } : control);
 }

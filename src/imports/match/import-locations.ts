@@ -18,10 +18,9 @@ import { importLimits } from "../findings/limits.ts";
 import {
   askForLocation,
   askForSameLocation,
-  byInterface,
-  forgetRenamings,
   jobRemedy,
   newLocationRemedy,
+  without,
 } from "../findings/remedies.ts";
 import { comparableText, nameKey } from "../interpret/columns/exported-item.ts";
 import { columnRemedy } from "../interpret/columns/item-fields.ts";
@@ -70,12 +69,12 @@ export class ImportLocations {
       const signs = Array.from(alias.matchAll(/=/g), ({ index }) => index);
       const at = signs.find((i) => this.#byName.has(nameKey(alias.slice(i + 1)))) ?? signs[0];
       if (!at)
-        return finding.invalidLocation`${byInterface("--same-location", "A renamed location")} must be NAME=EXISTING, such as "Mall=default"; got ${{ pair: alias }}.${forgetRenamings}`;
+        return finding.invalidLocation`A renamed location must be NAME=EXISTING, such as "Mall=default"; got ${{ pair: alias }}. Correct it, or import without ${without("sameLocation")}.`;
       const [name, existingName] = [alias.slice(0, at), alias.slice(at + 1)];
       const location = this.#byName.get(nameKey(existingName));
       if (location === undefined) return this.notFoundProblem(existingName);
       if (nameKey(name) === defaultLocation && location.name !== defaultLocation)
-        return finding.invalidLocation`"default" cannot mean another location. Say where the units are, ${askForLocation(location.name)}.`;
+        return finding.invalidLocation`"default" cannot mean another location. Import without ${without("sameLocation")}, and say where the units are, ${askForLocation(location.name)}.`;
       if (this.#confirmedNames.has(nameKey(name)) || this.#aliases.has(nameKey(name)))
         return finding.invalidLocation`There are two answers for the location ${{ name }}. Give only one.`;
       this.#aliases.set(nameKey(name), location);

@@ -31,7 +31,7 @@ export function planEdit({ row, item }: RowMatch, context: PlanContext): RowOutc
   const { columns } = context.file;
   const texts = changedTexts(row, item, columns);
   if (texts instanceof Finding) return texts;
-  const priceMinor = changedPrice({ row, item }, context.decimals);
+  const priceMinor = changedPrice({ row, item }, context);
   if (priceMinor instanceof Finding) return priceMinor;
   const links = changedLinks(row, item?.links, columns);
   if (links instanceof Finding) return links;

@@ -15,6 +15,7 @@ import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import { normalizeHeading } from "../map/heading-key.ts";
 import { isCalled, isSameName, type RowMatch } from "../match/row-match.ts";
+import type { PlanContext } from "./plan-context.ts";
 
 /** Maps each text of an item, as the market calls it, to its field in a row. */
 const rowFields = { name: "name", title: "description", topic: "category", sku: "sku" } as const;
@@ -85,7 +86,10 @@ export function otherNameFinding(row: ItemFileRow, item: ItemRow, file: ItemFile
 }
 
 /** Returns the new price in minor units, such as cents, or undefined if the price stays. */
-export function changedPrice({ row, item }: RowMatch, decimals: number): number | undefined | Finding {
+export function changedPrice(
+  { row, item }: RowMatch,
+  { decimals, file }: PlanContext,
+): number | undefined | Finding {
   const { priceMinor, exported } = row;
   const oldPrices = [item?.priceMinor, exported?.priceMinor];
   if (priceMinor === undefined || oldPrices.includes(priceMinor)) return undefined;
@@ -95,5 +99,8 @@ export function changedPrice({ row, item }: RowMatch, decimals: number): number 
   const old = oldPrices.find((one) => one && (priceMinor === one * factor || priceMinor * factor === one));
   if (old === undefined) return priceMinor;
   const isHigher = priceMinor > old;
-  return finding.priceUnit`The price of ${{ name: item?.name }} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, use ${columnRemedy(isHigher ? "priceMinor" : "price")}. If the price is right, change it by itself ${byInterface("with PATCH", "on the item's page")}, and leave it out here.`;
+  const [meant, read] = isHigher ? (["priceMinor", "price"] as const) : (["price", "priceMinor"] as const);
+  // A column that the user has chosen would otherwise be read as both.
+  const isChosen = file.table.header.mapping.named.byField.get(read)?.length;
+  return finding.priceUnit`The price of ${{ name: item?.name }} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, use ${columnRemedy(meant)}${isChosen ? phrase` with ${columnRemedy(read, "")}` : ""}. If the price is right, change it by itself ${byInterface("with PATCH", "on the item's page")}, and leave it out here.`;
 }

@@ -6,7 +6,7 @@ import { readRecords } from "../cells/table-records.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import type { Job } from "../findings/job.ts";
 import { importLimits } from "../findings/limits.ts";
-import { byInterface, chooseSheet, without } from "../findings/remedies.ts";
+import { byInterface, chooseSheet, quoteArgument, without } from "../findings/remedies.ts";
 import type { HeadingRow } from "./heading-row.ts";
 import { chunkBytes, decodeText, encodingOf } from "./text-encoding.ts";
 import { isWorkbook, readWorkbook } from "./xlsx/workbook.ts";
@@ -115,7 +115,7 @@ async function findSheet<Header extends HeadingRow>(
   const { sheet, table } = best[0];
   if (best.length > 1 && bestScore > 0) {
     const names = best.map((one) => one.sheet.name);
-    const commandLineExample = `, as in --sheet ${JSON.stringify(sheet.name)}`;
+    const commandLineExample = `, as in --sheet ${quoteArgument(sheet.name)}`;
     return finding.whichSheet`Several sheets may have the table: ${{ sheets: names }}. Choose one${chooseSheet(commandLineExample, names)}.`;
   }
   if (table instanceof Finding) return table;

@@ -44,7 +44,7 @@ function resolveLabel(label: string): string | Finding {
   try {
     return new TextDecoder(label).encoding;
   } catch {
-    return finding.unknownEncoding`There is no encoding ${{ value: label }}. Examples are utf-8, ${Object.keys(commonEncodings).join(", ")}.${askForEncoding}`;
+    return finding.unknownEncoding`There is no encoding ${{ value: label }}. Examples are utf-8, ${Object.keys(commonEncodings).join(", ")}. Use ${askForEncoding}.`;
   }
 }
 
@@ -68,7 +68,7 @@ async function encodingQuestion(bytes: Uint8Array): Promise<Finding> {
     return encodingRemedy(encoding, `${region}: ${text.replace(/[\r\n].*/s, "").replace(/\p{Cc}/gu, " ")}`);
   });
   const offers = readings.reduce((list, reading) => phrase`${list}, ${reading}`);
-  const question = finding.unknownEncoding`The file is not in UTF-8. In which encoding does this line read right? ${offers}. If in none, name another encoding, or save the file as CSV UTF-8.${askForEncoding}`;
+  const question = finding.unknownEncoding`The file is not in UTF-8. In which encoding does this line read right? ${offers}. If in none, use ${askForEncoding}, or save the file as CSV UTF-8.`;
   return question.at(line);
 }
 

@@ -33,12 +33,15 @@ async function openMugShop(
 test("the advice for a column of received units leads to a delivery, and never to a count", async (t) => {
   const { world, stockOf } = await openMugShop(t);
   const message = await importErrorMessage(world, twelveMugs, setStockQuery);
-  assert.match(message, /use `bazaar receive`/);
+  assert.match(message, /use `bazaar receive --delivery NAME`/);
   assert.doesNotMatch(message, /--column/);
   assert.partialDeepStrictEqual((await postImport(world, twelveMugs, setStockQuery)).body.error, {
     problems: [{ remedies: [{ parameter: "job", value: "receive" }] }],
   });
-  assert.match(await importErrorMessage(world, twelveMugs), /suggests a delivery.* `bazaar receive`/);
+  assert.match(
+    await importErrorMessage(world, twelveMugs),
+    /suggests a delivery.* `bazaar receive --delivery NAME`/,
+  );
   assert.match(await importErrorMessage(world, "SKU,In\nMUG-1,12", setStockQuery), /"In", has integers/);
   assert.match(
     await importErrorMessage(world, twelveMugs, "?setStock=true&column=quantity=2"),

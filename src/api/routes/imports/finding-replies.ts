@@ -3,7 +3,7 @@
  * stops the import, and otherwise a *warning*. A *question* is a problem with `choices`.
  */
 
-import { type Finding, finding, phrase } from "../../../imports/findings/finding.ts";
+import { type Finding, finding, phrase, type Remedy } from "../../../imports/findings/finding.ts";
 import { present } from "../../../lib/assert.ts";
 import { type ErrorKind, type Problem, problem } from "../../http/request/problem.ts";
 import { describe } from "../../http/schemas/reader.ts";
@@ -24,7 +24,10 @@ const remedySchema = namedSchema(
   reply(
     {
       label: describe("A description of the remedy, to show to a person.", string),
-      parameter: describe("The query parameter to change before you send the file again.", string),
+      parameter: describe(
+        "The query parameter to change before you send the file again. A new `job` replaces `setStock` and `delivery`, and `receive` needs the name of its `delivery`.",
+        string,
+      ),
     },
     {
       value: describe("The parameter's value. If absent, send the file without the parameter.", string),
@@ -117,6 +120,12 @@ export function findingToWarningJson(found: Finding): object {
 
 const spelledRemediesMax = 10;
 
+function spellForHttp({ parameter, value, input }: Remedy): string {
+  if (value === undefined) return `without ${parameter}`;
+  if (parameter !== "job") return `with ${parameter}=${value}${input?.toUpperCase() ?? ""}`;
+  return `with job=${value} and ${value === "receive" ? "delivery=NAME but no setStock" : "no delivery or setStock"}`;
+}
+
 /** Builds a refused file's HTTP error. Its message quotes the first problem, and spells its flags as parameters. */
 export function fileRefusedHttpError(problems: readonly Finding[], problemCount = problems.length): Problem {
   const { details, words } = present(problems[0], "a problem");
@@ -124,11 +133,7 @@ export function fileRefusedHttpError(problems: readonly Finding[], problemCount 
   const others = problemCount - 1;
   const more =
     others > 0 ? ` There ${others === 1 ? "is 1 more problem" : `are ${others} more problems`}.` : "";
-  const parameters = words.remedies
-    .slice(0, spelledRemediesMax)
-    .map(({ parameter, value, input = "" }) =>
-      value === undefined ? `without ${parameter}` : `with ${parameter}=${value}${input.toUpperCase()}`,
-    );
+  const parameters = words.remedies.slice(0, spelledRemediesMax).map(spellForHttp);
   const byHttp = parameters.length > 0 ? ` By HTTP, send the file ${parameters.join(", or ")}.` : "";
   const message = `Nothing was imported. ${where}${words.message}${byHttp}${more}`;
   return problem(fileRefusedError, message, { problemCount, problems: problems.map(findingToProblemJson) });
