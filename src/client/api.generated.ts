@@ -2878,7 +2878,7 @@ export interface components {
         readonly Remedy: {
             /** @description A description of the remedy, to show to a person. */
             readonly label: string;
-            /** @description The query parameter to change before you send the file again. */
+            /** @description The query parameter to change before you send the file again. A new `job` replaces `setStock` and `delivery`, and `receive` needs the name of its `delivery`. */
             readonly parameter: string;
             /** @description The parameter's value. If absent, send the file without the parameter. */
             readonly value?: string;

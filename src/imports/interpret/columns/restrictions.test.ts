@@ -38,7 +38,7 @@ test("a selling restriction in a Shopify or WooCommerce product row applies to a
 });
 
 test("a selling restriction that the import cannot apply, such as a minimum order quantity, is noted in its rows", async () => {
-  const userColumnMapping = new Map([["retired", []]] as const);
+  const userColumnMapping = new Map([["retired", ["3"]]] as const);
   for (const [heading, free, cell] of [
     ["active", "1", "0"],
     ["Visibility in catalog", "visible", "hidden"],
@@ -46,7 +46,7 @@ test("a selling restriction that the import cannot apply, such as a minimum orde
     ["max_cart_qty", "0", "2"],
   ]) {
     const options = { currency: "USD", decimals: 2, job: testJob(), userColumnMapping };
-    const file = await openItemFile(Buffer.from(`name,${heading}\nA,${free}\nB,${cell}`), options);
+    const file = await openItemFile(Buffer.from(`name,${heading},Gone\nA,${free}\nB,${cell}`), options);
     assert.ok(!Array.isArray(file));
     const restrictions = (await collectRows(file)).map((row) => "name" in row && row.restriction);
     assert.deepEqual(restrictions, [undefined, `${heading}: ${cell}`]);

@@ -20,6 +20,8 @@ export interface RestrictionColumn {
   /** A cell that matches `restricts` sets these fields. */
   readonly sets: Fields;
   readonly restricts: RegExp | undefined;
+  /** Whether the user has said that no column has the first field that this one would set. */
+  readonly isDeclined: boolean;
 }
 
 const named = (names: string): RegExp => new RegExp(`^(?:product|variant|item)?(?:is)?(?:${names})$`);
@@ -66,7 +68,8 @@ export const findRestrictions = (headings: string[], answers: UserColumnMapping)
     const key = headingKey(heading);
     const [, free, restricts, all = []] = rules.find(([pattern]) => pattern.test(key)) ?? [];
     const sets = all[0] && answers.has(all[0]) ? [] : all.filter((field) => !answers.has(field));
-    return free ? { columnIndex, heading: heading.slice(0, 100), free, restricts, sets } : [];
+    const isDeclined = all[0] !== undefined && answers.get(all[0])?.length === 0;
+    return free ? { columnIndex, heading: heading.slice(0, 100), free, restricts, sets, isDeclined } : [];
   });
 
 export const unappliedWarning = (heading: string): Finding =>
@@ -82,7 +85,7 @@ export function applyRestrictions(
   { cells, warn }: { readonly cells: FieldTexts; readonly warn: AddRowWarning },
   isShopExport: boolean,
 ): void {
-  for (const { columnIndex, heading, free, restricts, sets } of restrictions) {
+  for (const { columnIndex, heading, free, restricts, sets, isDeclined } of restrictions) {
     const [cell, [first]] = [record[columnIndex], sets];
     if (!cell) continue;
     if (free.test(cell)) {
@@ -93,7 +96,7 @@ export function applyRestrictions(
       warn(
         finding.restriction`The item is ${effect} because of ${{ heading }}. To prevent that, use ${columnRemedy(first, "")}.`,
       );
-    } else if (isShopExport && !sets.includes("retired")) warn(unappliedWarning(heading));
+    } else if (isDeclined || (isShopExport && !sets.includes("retired"))) warn(unappliedWarning(heading));
     else cells.restriction ||= `${heading}: ${cell.slice(0, 100)}`;
   }
 }
