@@ -23,6 +23,7 @@ interface Node {
   readonly object?: Node;
   readonly property?: Node;
   readonly callee?: Node;
+  readonly arguments?: readonly { readonly expression: Node }[];
   readonly properties?: readonly Node[];
   readonly template?: {
     readonly expressions: readonly Node[];
@@ -95,9 +96,11 @@ export function findOfferingPlaces(): Place[] {
   );
   return files.flatMap(({ file, nodes }) => {
     const names = withRemedyNames(nodes, builders);
-    const asked = nodes
-      .filter(({ callee }) => /^ask(?:ing)?$/.test(callee?.property?.value ?? ""))
-      .flatMap((call) => nodesOf(call));
+    const calls = nodes.filter(({ callee }) => /^ask(?:ing|Alone)?$/.test(callee?.property?.value ?? ""));
+    // A question's sentence is in the call, or in a function that the call names.
+    const passed = calls.flatMap((call) => call.arguments?.at(-1)?.expression.value ?? []);
+    const functions = nodes.filter(({ id }) => passed.includes(id?.value ?? ""));
+    const asked = [...calls, ...functions].flatMap((node) => nodesOf(node));
     return nodes.flatMap((node) => {
       const code = codeOf(node);
       if (code === undefined && node.tag?.value !== "phrase") return [];
@@ -105,8 +108,10 @@ export function findOfferingPlaces(): Place[] {
       // An object in a template is a fact.
       const parts = node.template?.expressions.filter(({ type }) => type !== "ObjectExpression") ?? [];
       if (!isQuestion && !parts.some((part) => hasRemedy(part, names))) return [];
-      const literals = node.template?.quasis.map(({ cooked }) => RegExp.escape(cooked)) ?? [];
-      return { file, code, pattern: new RegExp(literals.join(".*"), "s") };
+      const literals = node.template?.quasis.map(({ cooked }) => cooked) ?? [];
+      // A phrase that only joins others would match any sentence.
+      if (code === undefined && !/\w+ \w+/.test(literals.join())) return [];
+      return { file, code, pattern: new RegExp(literals.map(RegExp.escape).join(".*"), "s") };
     });
   });
 }

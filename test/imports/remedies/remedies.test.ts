@@ -92,11 +92,11 @@ test("every sentence of the sources that offers a remedy has a case, and no list
   );
   // This would show a way to offer a remedy that the search of the sources does not know.
   assert.deepEqual(
-    offering.filter((found) => !places.some((place) => place.code && isAt(place, found))),
+    offering.filter((found) => !places.some((place) => isAt(place, found))),
     [],
   );
   assert.deepEqual(
-    codesWithoutRemedy.filter((code) => places.some((place) => place.code === code)),
+    codesWithoutRemedy.filter((code) => [...places, ...offering].some((one) => one.code === code)),
     [],
   );
 });
