@@ -157,8 +157,8 @@ export class BazaarClient {
   /**
    * Place an order. To repeat an order whose outcome is unknown, pass its idempotency key as `key`. See `POST /orders`.
    */
-  async order(wish: T.OrderWish, key?: string): Promise<T.OrderResult> {
-    return await this.#api.change("POST", "/orders", wish, key, reply.placed);
+  async order(wish: T.OrderWish & T.DryRun, key?: string): Promise<T.OrderResult> {
+    return await this.#api.changeOrDryRun("/orders", wish, key, reply.placed);
   }
 
   /**
@@ -384,7 +384,7 @@ export class BazaarClient {
    * See `POST /orders/{number}/exchange`.
    */
   async exchange(number: number, wish: O.ExchangeWish, key?: string): Promise<T.OrderResult> {
-    return await this.#api.change("POST", `/orders/${number}/exchange`, wish, key, reply.placed);
+    return await this.#api.changeOrDryRun(`/orders/${number}/exchange`, wish, key, reply.placed);
   }
 
   /**

@@ -90,7 +90,7 @@ export type MovementWish = Api["NewMovement"] & DryRun;
 export type SettlementByHand = Api["SettlementByHand"];
 
 /** A request to exchange goods: the units to `return`, and the `lines` of the new order that replaces them. */
-export interface ExchangeWish extends Omit<Api["NewExchange"], "lines" | "ticket"> {
+export interface ExchangeWish extends Omit<Api["NewExchange"], "lines" | "ticket">, DryRun {
   readonly lines: readonly Omit<LineWish, "minPriceMinor">[];
   readonly ticket?: string | undefined;
 }

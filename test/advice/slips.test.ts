@@ -109,7 +109,8 @@ test("following the advice keeps a dry run dry, and a price limit in force", asy
     a.send("POST /orders", { name: "FishCo", quantity: 1, [name]: 1 });
   assert.equal((await buy(meant(await buy("max_price_minor")))).error.reason, "price-changed");
   assert.match((await buy("maxPrice")).error.message, /"maxPriceMinor", in the currency's smallest unit/);
-  assert.match((await buy("dryRun")).error.message, /of an order; it takes only name, sku, /);
+  assert.match((await buy("preview")).error.message, /of an order; it takes only name, sku, /);
+  assert.match((await buy("dryRun")).error.message, /did you mean "dryRun" in the query string/);
 });
 
 test("a shop points the README's path to its own items, and not to a dialect", async (t) => {

@@ -2,11 +2,14 @@
  * Runs one seeded sequence of random commands (a history) on a small market. It stops at the first result that differs
  * from a model of what the shopkeeper would expect.
  */
+import { isDeepStrictEqual } from "node:util";
+import { decideDrySale, isSale, type SaleCommand } from "../../src/app/dry-sale.ts";
 import { at, idempotencyKeyId } from "../../src/app/fixture.test-support.ts";
 import {
   apply,
   type Command,
   commandText,
+  type Decision,
   decodeCommand,
   emptyMarket,
   encodeCommand,
@@ -22,6 +25,7 @@ import { type Random, seededRandom } from "../../src/lib/random.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import { marketState, replaceMarketState, rowsOf } from "../../src/market/state/market.ts";
 import { StoredRowCache } from "../../src/market/state/stored-rows.ts";
+import { recordedFactsSince } from "../../src/market/versions.ts";
 import { commandGenerators } from "./commands.ts";
 import { type CommandOutcome, findEndOfRunFaults, judge } from "./judge.ts";
 import { newModel } from "./model.ts";
@@ -74,6 +78,14 @@ export function playHistory(seed: number, rules: number): History {
   const outcomes: CommandOutcome[] = [];
   const faults: string[] = [];
 
+  function dryRun(command: SaleCommand): Decision {
+    const before = structuredClone(marketState(market));
+    const { reply } = decideDrySale(market, command, stored);
+    if (!isDeepStrictEqual(structuredClone(marketState(market)), before))
+      faults.push("a dry run changed the market");
+    return reply;
+  }
+
   function send(kind: Command["kind"], fields: object): void {
     const isRequest = schema.kindOf({ kind }).from === "client";
     const by = (isRequest || kind === "forget-customer") && { by: operatorActor };
@@ -88,6 +100,7 @@ export function playHistory(seed: number, rules: number): History {
     // send.
     const command = decodeCommand(encodeCommand(drawn));
     if (kind === "tick") model.time = at + 1_000 * ++model.tick;
+    const dryReply = isSale(command) && rules >= recordedFactsSince ? dryRun(command) : undefined;
     const { replies, rows } = apply(market, { at: model.time, commands: [command] }, stored);
     stored.remember(rows);
     model.position = market.position;
@@ -99,6 +112,7 @@ export function playHistory(seed: number, rules: number): History {
       onHand: market.items.map(({ quantity, held }) => quantity + held),
     };
     outcomes.push(outcome);
+    if (dryReply && !isDeepStrictEqual(dryReply, outcome.reply)) faults.push("a dry run got another answer");
     faults.push(...judge(model, outcome));
   }
 

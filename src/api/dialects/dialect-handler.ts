@@ -94,6 +94,8 @@ export function findDialectRoute(
   const here = routes.get(`${method} ${path}`);
   if (here !== undefined) {
     const parameters = new URLSearchParams(query);
+    // A dialect ignores unknown parameters, and would place the order.
+    if (parameters.has("dryRun")) return undefined;
     for (const { request, parameter, answer } of here) {
       const argument = parameter === undefined ? "" : parameters.get(parameter);
       if (argument !== null) return { request, answer, argument, query };

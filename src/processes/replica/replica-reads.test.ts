@@ -22,6 +22,7 @@ import type { ReadReply } from "../../protocol/service.ts";
 import { openMemoryStore } from "../../storage/store/memory-store.ts";
 import type { OrdersPage } from "../../storage/store/port.ts";
 import { AppliedProgress } from "./applied-progress.ts";
+import { DrySales } from "./dry-sales.ts";
 import { type ReplicaReadContext, runQuery } from "./replica-reads.ts";
 
 const listQueue = new ListQueue(listQueryTimeSlices.replica);
@@ -70,7 +71,14 @@ function largeMarket(): ReplicaReadContext {
     run({ kind: "place", id, side: "buy", shape: "lines", lines });
   }
   const applied = new AppliedProgress(logIndex(index), market.position);
-  return { market, store, applied, readPoint: () => Promise.resolve(), lists: listQueue };
+  return {
+    market,
+    store,
+    applied,
+    readPoint: () => Promise.resolve(),
+    lists: listQueue,
+    drySales: new DrySales(market, store),
+  };
 }
 
 type Page = Extract<ReadReply, { kind: "rows" }>;
@@ -185,6 +193,7 @@ test("a replica that has no market yet refuses every read as unavailable", async
     applied,
     readPoint: () => Promise.resolve(),
     lists: listQueue,
+    drySales: new DrySales(market, openMemoryStore()),
   };
   const queries: readonly Query[] = [
     { kind: "item", item: "FishCo" },

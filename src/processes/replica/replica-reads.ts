@@ -27,6 +27,7 @@ import { isItemQuery, type Query } from "../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../protocol/request-deadlines.ts";
 import type { OrdersPage, Store } from "../../storage/store/port.ts";
 import type { AppliedProgress } from "./applied-progress.ts";
+import type { DrySales } from "./dry-sales.ts";
 import { buildOrderFilter } from "./order-filter.ts";
 import { isServable } from "./rules-upgrade.ts";
 
@@ -40,6 +41,7 @@ export interface ReplicaReadContext {
    */
   readPoint(): Promise<void>;
   readonly lists: ListQueue;
+  readonly drySales: DrySales;
 }
 
 /** Returns the order as it was at `position`. The order must have existed by then. */
@@ -49,7 +51,7 @@ function orderAsOf(position: Position, state: OrderState): OrderState {
 
 /** Runs a front-end's query against this replica's state. See the type `RunQuery` for the possible results. */
 export function runQuery(
-  { market, store }: ReplicaReadContext,
+  { market, store, drySales }: ReplicaReadContext,
   query: Query,
 ): Page | Promise<Page> | ListTask {
   const { position } = market;
@@ -104,6 +106,8 @@ export function runQuery(
       return store
         .answers([query.key])
         .then(([answer]) => (answer === undefined ? emptyPage : encodeRow(answer.position, varint().write)));
+    case "dry-sale":
+      return drySales.answer(query.command);
     default: {
       const { run, row, bytesMax } = present(
         schema.queries.find(({ name }) => name === query.kind),

@@ -48,6 +48,7 @@ import { ApplyPacer } from "./apply-pace.ts";
 import { BackgroundQueue } from "./background-queue.ts";
 import { type BootstrapCommandSource, Bootstrapper } from "./bootstrapper.ts";
 import { ChangeFeed } from "./change-feed.ts";
+import { DrySales } from "./dry-sales.ts";
 import { EntryTracer, type EntryTracerOwner } from "./entry-tracer.ts";
 import type { FrontendLink } from "./frontend-link.ts";
 import { LeaderTerm } from "./leader-term.ts";
@@ -236,6 +237,7 @@ export class Replica {
       applied: this.#appliedProgress,
       readPoint: () => this.#catchUpWithBarrier(),
       lists: new ListQueue(listQueryTimeSlices.replica),
+      drySales: new DrySales(market, store),
     };
     this.#applier = new Applier({
       log,
@@ -653,6 +655,7 @@ export class Replica {
 
   #onEntryApplied(entry: AppliedEntry): void {
     const { index, term, commands, replies, proposed, items, journal } = entry;
+    this.#readContext.drySales.applied(commands);
     const hasRequests = !commands.every(isRoutineCommand);
     this.#options.shipper?.add(index, hasRequests);
     if (this.#leaderTerm?.term === term) this.#leaderTerm.applied(index, this.#market.position, items);

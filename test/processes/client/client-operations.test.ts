@@ -88,4 +88,14 @@ test("the typed client manages webhooks, ships orders and imports items", async 
     item: { locations: [{ name: "north", quantity: 7 }] },
   });
   assert.equal((await client.importItems("name\n\n")).kind, "refused");
+
+  const hoodie = { name: "Hoodie", quantity: 1 };
+  assert.partialDeepStrictEqual(await client.order({ ...hoodie, paid: "unpaid", dryRun: true }), {
+    order: { number: 1, balance: { owedBy: "buyer", amountMinor: 2_500 } },
+  });
+  const swap = { return: [{ line: 0, quantity: 1 }], lines: [{ name: "Käse", quantity: 1 }] };
+  for (const dryRun of [true, false])
+    assert.partialDeepStrictEqual(await client.exchange(0, { ...swap, dryRun }), {
+      order: { number: 1, exchange: { differenceMinor: -2_150 } },
+    });
 });

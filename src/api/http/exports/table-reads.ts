@@ -92,6 +92,11 @@ export class TableReads {
     return new TableReads(services, at, http);
   }
 
+  /** Returns a reader for the tables as of a later position, which a replica has already reached. */
+  movedTo(position: Position): TableReads {
+    return new TableReads(this.#services, position, this.#http);
+  }
+
   /** Many queries may pass before there is a row to send, so each restarts the connection's timeout. */
   #beforeQuery(): void {
     if (this.#http && isDisconnected(this.#http)) throw new TableUnavailable();

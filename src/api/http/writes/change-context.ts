@@ -65,6 +65,7 @@ export type ViewContext = Pick<ChangeContext, "views" | "renderer" | "hasToken" 
   readonly idempotencyKeys: Pick<IdempotencyKeys, "orderSecret" | "secretFor">;
   /** Whether the reply goes to a caller who is not staff. */
   readonly isPublic?: boolean;
+  readonly isDryRun?: boolean;
   /** Builds the reply about a changed order, for a route that must not show all of its fields. */
   readonly showOrder?: ((history: OrderHistory) => object) | undefined;
 };

@@ -8,7 +8,7 @@ import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators, allowScopesOrOpenMarket } from "../../http/request/caller.ts";
 import { rejectRequest } from "../../http/request/http-context.ts";
 import { getWriteOutcomeCounts } from "../../http/request/metrics.ts";
-import { replySchemasByMediaType, route, submit } from "../../http/route.ts";
+import { replySchemasByMediaType, route } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { annotate, convert, object } from "../../http/schemas/reader.ts";
 import { anyError, array, data, page, rawJsonSchema } from "../../http/schemas/replies.ts";
@@ -91,11 +91,12 @@ function showChangedOrder(
   return context.showOrder?.(state) ?? orderWithWarnings(state, position, context);
 }
 
-/** An order's secret lets its holder read the order. Without an operator token, only callers behind a proxy need it. */
+/** An order's secret lets its holder read the order. Without an operator token, only callers behind a proxy need it. A dry run has none, because its number will be somebody else's order. */
 const secretOf = (
   { number }: OrderRow,
-  { hasToken, isPublic, idempotencyKeys }: ViewContext,
-): string | undefined => (hasToken || isPublic ? idempotencyKeys.orderSecret(number) : undefined);
+  { hasToken, isPublic, isDryRun, idempotencyKeys }: ViewContext,
+): string | undefined =>
+  (hasToken || isPublic) && !isDryRun ? idempotencyKeys.orderSecret(number) : undefined;
 
 const cancellationBody = annotate(
   convert(
@@ -112,19 +113,20 @@ export const api = featureApi({
       summary: `Place an order. If any of its lines cannot be filled, nothing is ordered. ${sellOrderDocsNote}`,
       allow: allowScopesOrOpenMarket("checkout"),
       isDirect: true,
+      query: dryRunQuery,
       body: orderBody,
       reply: data(placedOrderReply),
       errors: [invalidTicketError],
       changes: { commands: ["place"], counter: orderCounter },
       handle(call) {
-        const { paidElsewhere, unpaid, movement } = call.body;
+        const { paidElsewhere, unpaid } = call.body;
         const refused =
           ((paidElsewhere ?? unpaid) && call.http.caller.lacks(allowOperators("checkout"))) ??
           ordersProblem(call.context, call.http, orderTraits(call.body));
         const order = refused ?? withAdmission(call.context, call.body);
         return "status" in order
           ? rejectRequest(call.http, order)
-          : submit(call, { kind: "place", ...order }, movement && { movement });
+          : submitOrDryRun(call, { kind: "place", ...order });
       },
     }),
     route("POST /orders/batch", {

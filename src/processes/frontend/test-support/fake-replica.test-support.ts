@@ -5,6 +5,7 @@
  */
 
 import { readItemRows } from "../../../api/http/reads/decoding.ts";
+import { decideDrySale, drySaleRow } from "../../../app/dry-sale.ts";
 import type { Command } from "../../../app/schema.ts";
 import {
   apply,
@@ -248,6 +249,8 @@ export class FakeMarket {
         return query.item !== undefined && this.#findItemRows(query.item).length === 0
           ? write([], itemsTable.row.write)
           : { ...this.#changesPage(query, at), more: false };
+      case "dry-sale":
+        return write([decideDrySale(this.#market, query.command, this.#storedRows)], drySaleRow.write);
       default: {
         const kind = present(
           schema.queries.find(({ name }) => name === query.kind),

@@ -408,6 +408,7 @@ export const placedOrderReply = namedSchema(
         timestamp,
       ),
       returns: array(orderReturnSchema),
+      balance: balanceReply,
       warnings: describe(
         "What the request has left out, and what to send next time: the part of the order that an included tax was charged on, or the payment's id for a buyer's hold. Each front-end also logs each warning once.",
         array(string),

@@ -25,11 +25,11 @@ function warningsAbout(history: OrderHistory): readonly string[] {
 
 export function placedOrderWithWarnings(
   history: OrderHistory,
-  { renderer, warnOnce }: ViewContext,
+  { renderer, warnOnce, isDryRun }: ViewContext,
   secret: string | undefined,
 ): ReturnType<typeof placedOrderForApi> & { readonly warnings?: readonly string[] } {
   const shown = placedOrderForApi(history, renderer, secret);
   const warnings = warningsAbout(history);
-  for (const warning of warnings) warnOnce(warning);
+  if (!isDryRun) for (const warning of warnings) warnOnce(warning);
   return warnings.length === 0 ? shown : { ...shown, warnings };
 }

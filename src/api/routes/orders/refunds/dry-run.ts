@@ -1,38 +1,67 @@
 /**
- * `?dryRun=true` on the requests that refund or record money. The front-end decides the command itself, so a dry run
- * writes nothing to the log.
+ * `?dryRun=true` on the requests that change money. A dry run writes nothing to the log. The front-end decides a change
+ * of an existing order itself, and a replica decides a new order or an exchange.
  */
 import { type DryRunKind, decideOnCopy, type OrderCopy } from "../../../../app/decide-on-copy.ts";
-import { requiredRules } from "../../../../app/schema.ts";
-import type { OrderNumber } from "../../../../lib/units.ts";
+import { drySaleRow, isSale, type SaleCommand } from "../../../../app/dry-sale.ts";
+import { type Decision, requiredRules } from "../../../../app/schema.ts";
+import { assert, present } from "../../../../lib/assert.ts";
+import { type OrderNumber, position } from "../../../../lib/units.ts";
 import type { MarketDefinition } from "../../../../market/definition/definition.ts";
+import type { PurchaseOrders } from "../../../../market/money/purchase.ts";
 import { linePartsOf } from "../../../../market/tables/order-line.ts";
+import type { RequestId } from "../../../../market/values/request-id.ts";
+import { recordedFactsSince } from "../../../../market/versions.ts";
 import { TableReads, TableUnavailable } from "../../../http/exports/table-reads.ts";
 import { failureResponder } from "../../../http/handler-failure.ts";
+import { readRows } from "../../../http/reads/decoding.ts";
 import type { ReadServices } from "../../../http/reads/read-services.ts";
+import { allowOperators } from "../../../http/request/caller.ts";
 import {
   addPositionHeader,
+  type HttpContext,
+  NodeHttpContext,
   rejectRequest,
   respond,
   respondProblem,
 } from "../../../http/request/http-context.ts";
 import { problem, rulesVersionProblem } from "../../../http/request/problem.ts";
-import { type Call, type NewCommand, type StaffEntries, submit } from "../../../http/route.ts";
+import {
+  actorForCommands,
+  type Call,
+  type NewCommand,
+  type StaffEntries,
+  submit,
+} from "../../../http/route.ts";
 import { parameter, queryBoolean } from "../../../http/schemas/url.ts";
 import { refusalToProblem, renderResult } from "../../../http/writes/change-result.ts";
+import { viewContextForCaller } from "../../../http/writes/submit-change.ts";
 import { readBalance, readPurchase, withBlockedPayments } from "../reading/read-purchase.ts";
 
 export const dryRunQuery = {
   dryRun: parameter(
-    "If true, the reply only previews the result, and its `balance` says who would then owe how much. Nothing changes, and `Idempotency-Key` is ignored.",
+    "If true, the reply only previews the result, and with the scope `checkout` its `balance` says who would then owe how much. Nothing changes or is reserved, not even an order's number or a ticket, and `Idempotency-Key` is ignored.",
     queryBoolean,
   ),
 };
 
-type DryRunCommand = Extract<NewCommand, { readonly kind: DryRunKind }>;
+type OrderChange = Extract<NewCommand, { readonly kind: DryRunKind }>;
+type Sale = Extract<NewCommand, Pick<SaleCommand, "kind">>;
+type DryRunCall = Call<unknown, { readonly dryRun?: boolean }, StaffEntries, HttpContext>;
+
+/** What the rules have decided on the state that `reads` shows. */
+interface Decided {
+  readonly reads: TableReads;
+  readonly reply: Decision;
+  /** Reads the purchase as the command leaves it. */
+  purchase(): PurchaseOrders | Promise<PurchaseOrders>;
+}
 
 const readAttemptsMax = 3;
-const unreadable = problem("unavailable", "The dry run could not read the order's current state. Try again.");
+const unreadable = problem(
+  "unavailable",
+  "The dry run could not read the market's current state. Try again.",
+);
 
 /** Starts again if the order changes meanwhile, because the items' committed units must match the order. */
 async function readOrderCopy(
@@ -55,32 +84,62 @@ async function readOrderCopy(
   throw new TableUnavailable();
 }
 
-async function answerDryRun(
-  { context, http, body }: Call<unknown, unknown, StaffEntries>,
-  command: DryRunCommand,
-): Promise<void> {
-  const { rules } = context.replicas;
-  const early = rulesVersionProblem(
-    rules,
-    requiredRules({ ...command, ...(body.movement && { by: { movement: body.movement } }) }),
-  );
-  if (early || !rules) return rejectRequest(http, early ?? unreadable);
+async function decideOrderChange(
+  { context }: DryRunCall,
+  command: OrderChange,
+  rules: number,
+): Promise<Decided> {
   const copy = await readOrderCopy(context, command.order);
   const definition = context.config.market as MarketDefinition;
-  const { reply, states } = decideOnCopy(copy, { definition, rules: rules.version, at: Date.now() }, command);
-  const headers = addPositionHeader([], copy.position);
-  if (reply.kind === "refused")
-    return respondProblem(http, refusalToProblem(context, reply.refusal), headers);
-  const decided = await withBlockedPayments(copy.reads, { ...copy.purchase, states });
-  const balance = await readBalance(copy.reads, decided);
-  return respond(http, 200, renderResult(context, { reply }, { balance }), headers);
+  const { reply, states } = decideOnCopy(copy, { definition, rules, at: Date.now() }, command);
+  return { reads: copy.reads, reply, purchase: () => ({ ...copy.purchase, states }) };
 }
 
-export function submitOrDryRun(
-  call: Call<unknown, { readonly dryRun?: boolean }, StaffEntries>,
-  command: DryRunCommand,
-): void {
+const ignoredId: RequestId = { kind: "key", key: [0, 0, 0, 0] };
+
+async function decideSale({ context, http }: DryRunCall, sale: Sale): Promise<Decided> {
+  const by = actorForCommands(context, http);
+  const query = { kind: "dry-sale", command: { ...sale, id: ignoredId, ...(by && { by }) } } as const;
+  const opened = await TableReads.open(context);
+  const { reply, states } = present(readRows((await opened.query(query)).rows, drySaleRow)[0], "a dry run");
+  const reads = opened.movedTo(position(reply.position - 1));
+  const purchase = async (): Promise<PurchaseOrders> => {
+    if (sale.kind === "place") return { states, missingOrders: [] };
+    const before = await readPurchase(reads, sale.order);
+    const others = before.states.filter(({ order }) => order.number !== sale.order);
+    return { ...before, states: [...others, ...states].sort((a, b) => a.order.number - b.order.number) };
+  };
+  return { reads, reply, purchase };
+}
+
+async function answerDryRun(call: DryRunCall, command: OrderChange | Sale): Promise<void> {
+  const { context, http, body } = call;
+  const { rules } = context.replicas;
+  const early = isSale(command)
+    ? rulesVersionProblem(rules, recordedFactsSince, "a dry run of this request")
+    : rulesVersionProblem(
+        rules,
+        requiredRules({ ...command, ...(body.movement && { by: { movement: body.movement } }) }),
+      );
+  if (early || !rules) return rejectRequest(http, early ?? unreadable);
+  const { reads, reply, purchase } = await (isSale(command)
+    ? decideSale(call, command)
+    : decideOrderChange(call, command, rules.version));
+  const headers = addPositionHeader([], reads.position);
+  if (reply.kind === "refused")
+    return respondProblem(http, refusalToProblem(context, reply.refusal), headers);
+  // A balance takes searches, and tells whether another order has the same reference.
+  const fields = http.caller.lacks(allowOperators("checkout"))
+    ? undefined
+    : { balance: await readBalance(reads, await withBlockedPayments(reads, await purchase())) };
+  const view = { ...viewContextForCaller(context, http), isDryRun: true };
+  return respond(http, 200, renderResult(view, { reply }, fields), headers);
+}
+
+export function submitOrDryRun(call: DryRunCall, command: OrderChange | Sale): void {
   if (!call.query.dryRun)
     return submit(call, command, { note: call.body.note, movement: call.body.movement });
-  return void answerDryRun(call, command).catch(failureResponder(call, unreadable));
+  const { http } = call;
+  assert(http instanceof NodeHttpContext, "a URL with a query is never served on the fast path");
+  return void answerDryRun(call, command).catch(failureResponder({ ...call, http }, unreadable));
 }

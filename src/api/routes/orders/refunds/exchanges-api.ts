@@ -6,7 +6,7 @@ import { featureApi } from "../../../http/feature-api.ts";
 import { allowOperators } from "../../../http/request/caller.ts";
 import { hasRulesVersion } from "../../../http/request/has-rules.ts";
 import { rejectRequest } from "../../../http/request/http-context.ts";
-import { route, submit } from "../../../http/route.ts";
+import { route } from "../../../http/route.ts";
 import { flag, integerIn, text } from "../../../http/schemas/fields.ts";
 import {
   annotate,
@@ -34,6 +34,7 @@ import {
 import { orderPathParameter, placedOrderReply, secret } from "../fields/schemas.ts";
 import { amountFields, lineList, linesSchema, purchaseFields, readOrder } from "../placing/order-body.ts";
 import { orderCounter } from "../placing/place-order.ts";
+import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
 
 const exchangeFields = {
   return: returnedLines,
@@ -109,6 +110,7 @@ export const api = featureApi({
         "Return units of an order and place a new order in one step. If either is refused, nothing changes. To give the new order to somebody else, send their name as `customer`. If the old order has a tax, or the returned units had a discount, `adjustments` is required, and may be `[]`. The reply is the new order.",
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
+      query: dryRunQuery,
       body: annotate(newExchangeSchema, {
         title: "NewExchange",
         not: {
@@ -124,16 +126,12 @@ export const api = featureApi({
         if ("status" in request) return rejectRequest(call.http, request);
         const adjustmentsOmitted =
           !call.body.hasAdjustments && hasRulesVersion(call.context.replicas.rules, safeDefaultsSince);
-        return submit(
-          call,
-          {
-            kind: "exchange",
-            order: call.parameter,
-            ...request,
-            ...(adjustmentsOmitted && { adjustmentsOmitted }),
-          },
-          { note: call.body.note, movement: call.body.movement },
-        );
+        return submitOrDryRun(call, {
+          kind: "exchange",
+          order: call.parameter,
+          ...request,
+          ...(adjustmentsOmitted && { adjustmentsOmitted }),
+        });
       },
     }),
   ],

@@ -1,0 +1,66 @@
+/**
+ * Answers the dry runs of orders and exchanges. An exchange's order must match the market in memory, which moves on
+ * while the store is read. So the order is read again if an entry may have changed it meanwhile.
+ */
+import { decideDrySale, drySaleRow, type SaleCommand } from "../../app/dry-sale.ts";
+import { type Command, schema } from "../../app/schema.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { OrderNumber } from "../../lib/units.ts";
+import { changesAsOf } from "../../market/changes/order-changes.ts";
+import type { Market } from "../../market/state/market.ts";
+import { hasOrder } from "../../market/state/order-numbers.ts";
+import { noStoredRows } from "../../market/state/stored-rows.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { encodeRow, type Page } from "../../protocol/reads/pages.ts";
+import type { Store } from "../../storage/store/port.ts";
+
+const readAttemptsMax = 3;
+
+interface OrderRead {
+  readonly number: OrderNumber;
+  /** The position at which the read began, plus the commands since then that have left the order alone. */
+  validAt: number;
+}
+
+export class DrySales {
+  readonly #market: Market;
+  readonly #store: Pick<Store, "order">;
+  readonly #reads = new Set<OrderRead>();
+
+  constructor(market: Market, store: Pick<Store, "order">) {
+    this.#market = market;
+    this.#store = store;
+  }
+
+  /** Call it after each entry. A command can change only the orders that it loads. */
+  applied(commands: readonly Command[]): void {
+    if (this.#reads.size === 0) return;
+    for (const command of commands) {
+      const { orders } = schema.kindOf(command).loads(command);
+      for (const read of this.#reads) if (!orders?.includes(read.number)) read.validAt++;
+    }
+  }
+
+  async answer(command: SaleCommand): Promise<Page> {
+    const market = this.#market;
+    if (command.kind === "place" || !hasOrder(market, command.order)) return this.#decide(command);
+    for (let attempt = 0; attempt < readAttemptsMax; attempt++) {
+      const read: OrderRead = { number: command.order, validAt: market.position };
+      this.#reads.add(read);
+      let state: OrderState | undefined;
+      try {
+        state = await this.#store.order(read.number);
+      } finally {
+        this.#reads.delete(read);
+      }
+      if (state !== undefined && read.validAt === market.position)
+        return this.#decide(command, { order: state.order, ...changesAsOf(state, market.position) });
+    }
+    throw new OperatingFailure("unavailable", "The order kept changing during the dry run.");
+  }
+
+  #decide(command: SaleCommand, state?: OrderState): Page {
+    const stored = { ...noStoredRows, order: () => state };
+    return encodeRow(decideDrySale(this.#market, command, stored), drySaleRow.write);
+  }
+}
