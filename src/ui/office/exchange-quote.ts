@@ -1,5 +1,5 @@
 /**
- * Proposes the taxes of an exchange's new items, and computes its amounts. The returned items' discount shrinks if the
+ * Proposes the taxes and the discount of an exchange's new items. The returned items' discount shrinks if the
  * new items cost less. It never grows, because it may have come from a fixed-amount voucher. If old and new items cost
  * the same and have the same taxes, the buyer owes nothing.
  */
@@ -18,18 +18,16 @@ import {
   computeAdjustments,
   listPrice,
   lookUpEnteredLines,
-  type Purchase,
   purchaseRequestBody,
-  purchaseTotalMinor,
+  type Quote,
   type QuotedLine,
   readItem,
+  readQuote,
   scaleAmount,
-  stockWarnings,
   type TaxChoice,
 } from "./quote.ts";
 import {
   isSame,
-  originsOf,
   previewRefund,
   type RefundPreview,
   type RefundRequest,
@@ -183,8 +181,7 @@ interface ExchangePreview {
       differenceMinor: number;
     }>;
   readonly order: Order;
-  readonly shown: Readonly<{ credit: RefundPreview["shown"]; purchase: Purchase }>;
-  readonly warnings: readonly string[];
+  readonly shown: Readonly<{ credit: RefundPreview["shown"]; quote: Quote }>;
 }
 
 /** Reads the order afresh, and returns the request that makes the exchange. `asked` is the return within it. */
@@ -202,25 +199,17 @@ export async function previewExchange(
   const lines = picked.map((line, i) => ({ ...line, priceMinor: (offer?.lines[i] ?? line).priceMinor }));
   const carried = carryOver(order, returned, lines, Boolean(values.keepsDiscount));
   const purchase = { lines, adjustments: computeAdjustments(lines, values, caller.decimals, carried) };
-  const differenceMinor = purchaseTotalMinor(purchase) - credit.refundMinor;
   const from = values.from && !offer ? [values.from] : undefined;
-  const newOrder = { ...purchaseRequestBody(purchase, values), offer: offer?.id, from };
-  const back = (asked.restock === false ? [] : (asked.lines ?? [])).flatMap((units, i) => {
-    const places = asked.location ? [asked.location] : originsOf(order, units);
-    const isElsewhere = values.from && places.length > 0 && !places.includes(values.from);
-    return isElsewhere ? [] : { ...present(returned[i], "a returned line"), quantity: -units.quantity };
-  });
-  return {
-    path: `orders/${number}/exchange`,
-    body: {
-      ...body,
-      return: asked.lines,
-      ...newOrder,
-      differenceMinor,
-      ...paymentFromForm(values),
-    },
-    order,
-    shown: { credit, purchase },
-    warnings: offer ? [] : await stockWarnings(request, [...lines, ...back], values.from),
+  const path = `orders/${number}/exchange`;
+  const exchange = {
+    ...body,
+    return: asked.lines,
+    ...purchaseRequestBody(purchase, values),
+    offer: offer?.id,
+    from,
+    ...paymentFromForm(values),
   };
+  const quote = await readQuote(request, path, exchange);
+  const { differenceMinor } = present(quote.exchange, "an exchange's amounts");
+  return { path, body: { ...exchange, differenceMinor }, order, shown: { credit, quote } };
 }

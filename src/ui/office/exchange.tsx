@@ -4,14 +4,14 @@ import { useAsyncData } from "../shared/market-data.ts";
 import { previewExchange, proposeTaxes, readBoughtLines, returnedAmounts } from "./exchange-quote.ts";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
-import { unstatedOrder } from "./money-needs.ts";
+import { balanceSentence, unstatedOrder } from "./money-needs.ts";
 import { MovementReferenceField } from "./movement-dialog.tsx";
 import { type Api, type OrderProps, useApiGet, useOffice } from "./office.ts";
 import { sharedPaymentWarning, wayLabels } from "./payment.tsx";
 import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
 import { originsOf, toPricedLines } from "./refund-preview.ts";
 import { ReturnFields, returnedLines, returnRequestBody } from "./returns.tsx";
-import { checkHandOver, prepare, RefundSummary, readBalanceSentence } from "./review.tsx";
+import { Afterwards, checkHandOver, prepare, RefundSummary, readBalanceSentence } from "./review.tsx";
 import { recordedTaxes } from "./tax-rates.ts";
 
 const differenceOptions = Object.entries({
@@ -72,10 +72,11 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
   const { money, caller, go } = office;
   const review = async (values: FormValues): Promise<PreparedChange> => {
     const asked = returnRequestBody(order, values, caller.decimals);
-    const { body, shown, warnings, save } = await prepare(office, () =>
+    const { body, shown, save } = await prepare(office, () =>
       previewExchange(office, order.number, asked, values),
     );
     const { differenceMinor: difference, offer, from } = body;
+    const { balance } = shown.quote;
     if (difference > 0 && (values.paid === "" || (values.paid === "provider" && !values.reference)))
       throw new Error(
         `The new items cost ${money(difference)} more. ${values.paid ? "Enter the payment's id." : "Choose how that difference is paid."}`,
@@ -85,22 +86,17 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
       `orders/${order.number}/purchase`,
     );
     const method = body.paid === "elsewhere" && wayLabels[values.paid as keyof typeof wayLabels];
-    if (method && difference < 0) checkHandOver(purchase.balance, money);
+    if (method && difference < 0) checkHandOver(balance, money);
     const sharing = await sharedPaymentWarning(office, values.reference, order.number);
-    const ending = [
-      ["Credit for the returned units", 0 - shown.credit.refundMinor],
-      ["Difference", difference, "total"],
-    ] as const;
     return {
       summary: (
         <>
           <RefundSummary shown={shown.credit} result="Credit" />
-          <PurchaseSummary {...shown.purchase} ending={ending} />
+          <PurchaseSummary {...shown.quote} />
           {method && <p>This records that the whole difference changes hands {method}.</p>}
-          {sharing}
           {offer && <p>This uses the customer's offer from the waiting list.</p>}
-          {warnings.length > 0 && <p class="failure">{warnings.join(" ")}</p>}
-          {from && warnings.length === 0 && <p>New units that lie on a shelf come from {from}.</p>}
+          {from && <p>New units that lie on a shelf come from {from}.</p>}
+          {sharing || <Afterwards sentence={balanceSentence({ ...purchase, balance }, money)} />}
         </>
       ),
       async run() {

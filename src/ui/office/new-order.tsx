@@ -2,11 +2,12 @@
 import type { JSX } from "preact";
 import { type FormValues, paymentFromForm } from "./form-values.ts";
 import { DialogButton, Field, LocationField, type PreparedChange } from "./forms.tsx";
+import { balanceSentence } from "./money-needs.ts";
 import { type Api, type Office, type Order, useApiGet, useOffice } from "./office.ts";
 import { PaidFields, sharedPaymentWarning, wayLabels } from "./payment.tsx";
 import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
-import { computeAdjustments, lookUpEnteredLines, purchaseRequestBody, stockWarnings } from "./quote.ts";
-import { prepare, readBalanceSentence } from "./review.tsx";
+import { computeAdjustments, lookUpEnteredLines, purchaseRequestBody, readQuote } from "./quote.ts";
+import { Afterwards, prepare, readBalanceSentence } from "./review.tsx";
 
 function CounterFields(): JSX.Element {
   const { takesGoods } = useFormValues();
@@ -35,7 +36,7 @@ async function handOver({ request }: Office, { number, lines }: Order, location?
 
 export function NewOrderDialog(): JSX.Element {
   const office = useOffice();
-  const { request, caller, go } = office;
+  const { request, caller, money, go } = office;
   const review = async (values: FormValues): Promise<PreparedChange> => {
     const { shown, save } = await prepare(office, async () => {
       const lines = await lookUpEnteredLines(request, values);
@@ -45,9 +46,8 @@ export function NewOrderDialog(): JSX.Element {
         ...paymentFromForm(values),
         ...(values.from && { from: [values.from] }),
       };
-      return { path: "orders", body, shown: purchase };
+      return { path: "orders", body, shown: await readQuote(request, "orders", body) };
     });
-    const warnings = await stockWarnings(request, shown.lines, values.from);
     const sharing = await sharedPaymentWarning(office, values.reference);
     return {
       summary: [
@@ -56,8 +56,7 @@ export function NewOrderDialog(): JSX.Element {
           Paid: <strong>{wayLabels[values.paid as keyof typeof wayLabels]}</strong>
         </p>,
         values.takesGoods && <p>The goods leave the stock now, and are not listed under “To ship”.</p>,
-        warnings.map((text) => <p class="failure">{text}</p>),
-        sharing,
+        sharing || <Afterwards sentence={balanceSentence({ balance: shown.balance }, money)} />,
       ],
       async run() {
         const data = await save();

@@ -7,8 +7,8 @@ import { integerBetween, seededRandom } from "../../lib/random.ts";
 import { previewExchange, proposeTaxes, readBoughtLines, returnedAmounts } from "./exchange-quote.ts";
 import type { FormValues } from "./form-values.ts";
 import type { Api } from "./office.ts";
-import { lookUpEnteredLines, stockWarnings } from "./quote.ts";
-import { previewRefund, type RefundRequest, refundRows } from "./refund-preview.ts";
+import { lookUpEnteredLines, readQuote } from "./quote.ts";
+import { previewRefund, type RefundPreview, type RefundRequest, refundRows } from "./refund-preview.ts";
 import { officeFor, taxValues } from "./shop.test-support.ts";
 import { taxesInUse } from "./tax-rates.ts";
 
@@ -164,21 +164,20 @@ test("a review promises no shelf to a download, and notices a chargeback that is
   assert.equal(await isUsed(), false);
 });
 
-test("a review warns of missing stock, and counts what the exchange gives back", async (t) => {
+test("a review is refused for missing stock, and counts what the exchange gives back", async (t) => {
   const shop = await twoWarehouses(t);
-  const items = JSON.stringify(["Tea", "Set"].map((name) => ({ name, units: 2 })));
-  const lines = await lookUpEnteredLines(shop.request, { items });
-  assert.deepEqual(await stockWarnings(shop.request, lines), ["Tea is 2 units short for this order."]);
+  const lines = ["Tea", "Set"].map((name) => ({ name, quantity: 2 }));
+  await assert.rejects(readQuote(shop.request, "orders", { lines }), /Tea/);
   const order = await shop.ok("POST /orders", { name: "Tea", quantity: 1, from: ["south"] });
-  for (const [asked, name, warnings] of [
-    [{}, "Set", []],
-    [{ restock: false }, "Ebook", []],
-    [{ restock: false }, "Set", ["Tea is 1 unit short at south for this order."]],
-    [{ location: "north" }, "Tea", ["Tea is 1 unit short at south for this order."]],
+  for (const [asked, name, isShort] of [
+    [{}, "Set", false],
+    [{ restock: false }, "Ebook", false],
+    [{ restock: false }, "Set", true],
+    [{ location: "north" }, "Tea", true],
   ] as const) {
     const values = { from: "south", items: JSON.stringify([{ name, units: 1 }]) };
-    const preview = await previewExchange(shop, order.number, { ...oneOf(0), ...asked }, values);
-    assert.deepEqual(preview.warnings, warnings);
+    const preview = previewExchange(shop, order.number, { ...oneOf(0), ...asked }, values);
+    await (isShort ? assert.rejects(preview, /Tea.*south/) : assert.doesNotReject(preview, name));
   }
 });
 
@@ -289,10 +288,10 @@ async function drawOrder(shop: Shop, seed: number, seen: Set<string>): Promise<(
     order = await shop.ok(`GET /orders/${number}`);
     seen.add(kind);
     assert.equal((order.grandTotalMinor ?? 0) - (order.refundedMinor ?? 0), shown.remainingMinor, note);
-    if ("balance" in preview)
-      assert.deepEqual(preview.balance, (await shop.ok(`GET /orders/${number}/purchase`)).balance, note);
+    const { balance } = swap ? swap.shown.quote : (preview as RefundPreview);
+    assert.deepEqual(balance, (await shop.ok(`GET /orders/${number}/purchase`)).balance, note);
     assert.deepEqual(refundRows(order)[rows.length]?.breakdown, shown.breakdown, note);
-    if (swap) assert.deepEqual(saved.adjustments, swap.shown.purchase.adjustments, note);
+    if (swap) assert.deepEqual(saved.adjustments, swap.body.adjustments, note);
     if (swap) assert.equal(saved.exchange?.differenceMinor, swap.body.differenceMinor, note);
   };
 }

@@ -11,14 +11,7 @@ import { Field } from "./forms.tsx";
 import { PickedItems } from "./item-picker.tsx";
 import { type Api, useOffice } from "./office.ts";
 import { Receipt } from "./pieces.tsx";
-import {
-  listPrice,
-  type Purchase,
-  purchaseTotalMinor,
-  type QuotedLine,
-  type TaxChoice,
-  taxesFromForm,
-} from "./quote.ts";
+import { listPrice, type Quote, type QuotedLine, type TaxChoice, taxesFromForm } from "./quote.ts";
 import { orderReceipt, type ReceiptRow, taxLabel } from "./receipt.ts";
 import { taxesInUse } from "./tax-rates.ts";
 
@@ -164,9 +157,15 @@ export function PurchaseFields(props: {
 }
 
 /** A purchase's receipt, with a row for each line. `ending` has further rows for the bottom. */
-export function PurchaseSummary(props: Purchase & { readonly ending?: readonly ReceiptRow[] }): JSX.Element {
-  const { lines, adjustments, ending = [] } = props;
-  const [, ...charges] = orderReceipt({ totalMinor: purchaseTotalMinor(props), adjustments });
+export function PurchaseSummary({ exchange, ...quote }: Quote): JSX.Element {
+  const { lines, adjustments = [] } = quote;
+  const [, ...charges] = orderReceipt(quote);
+  const ending: readonly ReceiptRow[] = exchange
+    ? [
+        ["Credit for the returned units", 0 - exchange.creditMinor],
+        ["Difference", exchange.differenceMinor, "total"],
+      ]
+    : [];
   const rows: readonly ReceiptRow[] = [
     ...lines.map((line): ReceiptRow => [`${formatInteger(line.quantity)} × ${line.name}`, listPrice(line)]),
     ...(adjustments.some(({ kind }) => kind === "tax") ? [] : [["No tax is recorded", 0] as const]),

@@ -5,10 +5,10 @@
 
 import { splitByWeight, sum } from "../../market/money/allocation/line-shares.ts";
 import { itemNameInUrl } from "../../market/values/names.ts";
-import { parseMinorUnits, plural } from "../shared/format.ts";
+import { parseMinorUnits } from "../shared/format.ts";
 import type { Api } from "../shared/market-data.ts";
 import { type FormValues, parseAmountField, pickedFromForm } from "./form-values.ts";
-import type { SendRequest } from "./office.ts";
+import type { Order, SendRequest } from "./office.ts";
 import { isSame } from "./refund-preview.ts";
 
 export type Adjustment = Api["Adjustment"];
@@ -21,7 +21,7 @@ export interface QuotedLine {
   readonly product?: string | undefined;
 }
 
-export interface Purchase {
+interface Purchase {
   readonly lines: readonly QuotedLine[];
   readonly adjustments: readonly Adjustment[];
 }
@@ -155,27 +155,17 @@ export async function lookUpEnteredLines(
   return lines;
 }
 
-/** Warns of items that certainly lack units at `from`, or anywhere. Negative lines are restocked by the same exchange. */
-export async function stockWarnings(request: SendRequest, lines: readonly QuotedLine[], from?: string) {
-  const needed = new Map<number, number>();
-  for (const { id, quantity } of lines)
-    for (const part of [{ id, units: 1 }, ...((await readItem(request, id)).uses ?? [])])
-      needed.set(part.id, (needed.get(part.id) ?? 0) + part.units * quantity);
-  const items = await Promise.all([...needed.keys()].map((id) => readItem(request, id)));
-  return items.flatMap(({ id, name, uses, quantity, ownQuantity, locations, requiresShipping }) => {
-    const at = requiresShipping && locations && from;
-    const own = uses ? ownQuantity : quantity;
-    const free = at ? (locations.find((each) => each.name === at)?.quantity ?? 0) : own;
-    const lack = own === undefined ? 0 : (needed.get(id) ?? 0) - (free ?? 0);
-    return lack > 0 ? `${name} is ${plural(lack, "unit")} short${at ? ` at ${at}` : ""} for this order.` : [];
-  });
-}
+/** What a dry run says of a new order. It has no number or time, so that two reviews can be compared. */
+export type Quote = Pick<Order, "lines" | "adjustments" | "totalMinor" | "grandTotalMinor" | "balance"> & {
+  readonly exchange?: Order["exchange"];
+};
 
-export const purchaseTotalMinor = ({ lines, adjustments }: Purchase): number =>
-  sum([
-    ...lines.map(listPrice),
-    ...adjustments.map(({ included, amountMinor }) => (included ? 0 : amountMinor)),
-  ]);
+/** Asks the market what an order or an exchange would record. It throws the refusal that the request would get. */
+export async function readQuote(request: SendRequest, path: string, body: object): Promise<Quote> {
+  const { data } = await request<Order>("POST", `${path}?dryRun=true`, body);
+  const { lines, adjustments = [], totalMinor, grandTotalMinor = totalMinor, exchange, balance } = data;
+  return { lines, adjustments, totalMinor, grandTotalMinor, exchange, ...(balance && { balance }) };
+}
 
 /** With `maxPriceMinor`, the market refuses the order if a price has risen since the user saw the summary. */
 export const purchaseRequestBody = ({ lines, adjustments }: Purchase, values: FormValues) => ({

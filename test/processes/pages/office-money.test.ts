@@ -253,7 +253,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
   );
 
   await t.test(
-    "a bundle's exchange keeps no stale amount, warns of stock, and takes an address",
+    "a bundle's exchange keeps no stale amount, refuses missing stock, and takes an address",
     async () => {
       await api("POST", "items", { name: "Box", priceMinor: 8_900, quantity: 2 });
       const lines = [{ name: "Box", quantity: 2 }];
@@ -280,7 +280,11 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await pays("provider");
       await field("Payment's id").fill("pi_2");
       await field("Units of Box").fill("2");
-      assert.match(await review(), /Box is 1 unit short/);
+      await press("Review");
+      await dialog
+        .getByRole("alert")
+        .filter({ hasText: /Only 1 of "Box" is in stock, not 2/ })
+        .waitFor();
       await field("Units of Box").fill("1");
       await review();
       const { metadata, reference } = await save("Exchange");

@@ -200,13 +200,10 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
       await box("Items").fill("Cap 2");
       await matches.first().click();
       await box("Paid").selectOption("unpaid");
-      const submit = async (): Promise<void> => {
-        await click("Review", dialog);
-        await click("Create order", dialog);
-      };
-      await submit();
+      await click("Review", dialog);
       await dialog.getByLabel("Sell ahead of the sale's queue").check();
-      await submit();
+      await click("Review", dialog);
+      await click("Create order", dialog);
       await told("is placed");
       await open(`/items/${(await api("GET", "items/Cap 2")).id}`);
       await click("Edit");

@@ -523,6 +523,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
         },
         /Total€44\.89VAT, included€7\.17/,
       );
+      await dialog.getByText("Afterwards: The buyer owes €44.89").waitFor();
       await looksRight("a new order");
       await click("Create order", dialog);
       await told("The buyer owes €44.89");
@@ -561,6 +562,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
       const offer = await api("POST", "waiting-list", { name: "Hoodie L", customer: "erin@example.com" });
       await api("PATCH", "api/-/items/Hoodie L", { delta: 1 });
       await review({ "Units of Hoodie L": "1" }, /Difference€2\.19/);
+      await dialog.getByText("Afterwards: The buyer owes €42.18").waitFor();
       await looksRight("the review of an exchange");
       await click("Exchange", dialog);
       await told("The buyer owes €42.18");

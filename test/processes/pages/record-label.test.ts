@@ -158,10 +158,8 @@ test("a music shop sells a limited edition through the back office, from adding 
       await dialog.getByLabel("Tax on Bundle L").selectOption("No tax");
       await dialog.getByLabel("Paid").selectOption("bank");
       await click("Review");
-      await click("Create order", dialog);
       await dialog.getByLabel("Sell ahead of the sale's queue").check();
       await click("Review");
-      await click("Create order", dialog);
       await sees('can have 0 more of "LP"');
       await click("Close");
     },
