@@ -295,8 +295,6 @@ export interface ImportOptions {
   readonly preview?: string;
   /** Has no effect: `importItems` edits items, unless you set `delivery`. */
   readonly job?: "edit";
-  /** Has no effect: a doubt about the file is always a problem with `choices`. */
-  readonly ask?: boolean;
   /** For each problem that has `choices`, the `answer` of one of them, such as `hidden=skip`. */
   readonly answers?: readonly string[];
   /** If set, the file's quantities replace the stock of existing items. */
@@ -334,7 +332,7 @@ export interface ImportOptions {
 /** How a tracking table is imported. */
 export type ParcelImportOptions = Pick<
   ImportOptions,
-  "dryRun" | "ask" | "answers" | "columns" | "encoding" | "sheet"
+  "dryRun" | "answers" | "columns" | "encoding" | "sheet"
 >;
 
 /** How a delivery note or a count sheet is read. */

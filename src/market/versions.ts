@@ -165,4 +165,4 @@ export const recordedFactsSince = 17;
  * The oldest rules under which a market serves requests: those of the previous release. Older rules only replay stored
  * commands. A market that has them adopts this version first (processes/replica/rules-upgrade.ts).
  */
-export const oldestServedRules = 15;
+export const oldestServedRules = 16;

@@ -22,8 +22,6 @@ export const followRequest = {
   ...record("a message", {
     /** The newest rules version that the catalog supports. */
     knownRules: optionalAtEnd(varint()),
-    /** Always true. Without it, a replica of the previous release would not ask for `awaitedPosition`. */
-    canReportAwaited: optionalAtEnd(boolean),
   }),
 };
 

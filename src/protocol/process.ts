@@ -485,8 +485,8 @@ export type ToProcess =
    * `ProcessHost.repeatedCrash`.
    */
   | { readonly kind: "repeated-crash"; readonly crash: Crash }
-  /** Start work with this configuration. Only a process of the previous release reads `hearsSignals`. */
-  | { readonly kind: "start"; readonly config: ProcessConfig; readonly hearsSignals?: true }
+  /** Start work with this configuration. */
+  | { readonly kind: "start"; readonly config: ProcessConfig }
   /** Replace the rules for injected link faults. `self` is the name of this process. Sent before `start` if there are any. */
   | { readonly kind: "links"; readonly self: string; readonly rules: LinkRules }
   /** Updates `ProcessHost.highestPosition`. Sent to order replicas before `start`, and at every change. */

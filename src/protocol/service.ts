@@ -203,8 +203,6 @@ export const serviceFrames = {
   awaited: awaitedPosition,
   feedItems,
   change: appliedChange,
-  /** Front-end → replica: repeats the rules version of the hello. Only the previous release sends it. */
-  knownRules: frame(30, varint()),
   /** Front-end → replica: wakes an idle replica, because requests are waiting and the leader is silent. */
   wake: frame(90, record("a message", {})),
   /**

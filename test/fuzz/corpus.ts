@@ -147,7 +147,7 @@ export function requestFrames({ commands: encoded }: Pick<SampleHistory, "comman
     encodeFrame(serviceFrames.leaseRequest, { request: 1, session: 0 }),
     encodeFrame(serviceFrames.acknowledgement, { session: 1, index: logIndex(9) }),
     encodeFrame(serviceFrames.leaseEnd, { session: 1 }),
-    encodeFrame(serviceFrames.follow, { knownRules: latestRules, canReportAwaited: true }),
+    encodeFrame(serviceFrames.follow, { knownRules: latestRules }),
     encodeFrame(serviceFrames.awaited, { position: position(7) }),
     encodeFrame(copyRequests.begin, { atLeast: logIndex(1) }),
     encodeFrame(copyRequests.more, {}),

@@ -59,7 +59,6 @@ export const overHttp =
   ({ url, headers }: Shop, isTerse = false): Caller =>
   async ({ job, delivery, bytes }, parameters, dryRun) => {
     const query = new URLSearchParams([["dryRun", `${dryRun}`], ...parameters.map(splitPair)]);
-    if (!isTerse) query.set("ask", "true");
     if (job === "count" || (job !== "track" && !isTerse)) query.set("job", job);
     if (job === "receive") query.set("delivery", delivery);
     const path = `/${job === "track" ? "to-ship" : "stocks"}/import?${query}`;

@@ -7,9 +7,8 @@ import type { TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
 
 export const releaseCommits = {
-  /** Only for the tests that it is refused. */
-  "0.9": "be382c5f",
   "1.0": "72d5dcb0",
+  "2.0": "2cf71991",
 } as const;
 export type Release = keyof typeof releaseCommits;
 const root = join(import.meta.dirname, "../..");
@@ -21,7 +20,14 @@ export const needsRelease = (release: Release): { readonly skip: string | false 
     `git does not have the commit ${releaseCommits[release]}`,
 });
 
-const shopPaths = ["examples/drop", "src/client", "src/lib", "docs/pay*.md", "package.json", "tsconfig.json"];
+const shopPaths = [
+  "examples/drop",
+  "src/client",
+  "src/lib",
+  "docs/*pay*.md",
+  "package.json",
+  "tsconfig.json",
+];
 /** What the command `bazaar` needs besides. */
 export const programPaths = [...shopPaths, "bin", "src", "published"];
 

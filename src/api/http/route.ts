@@ -8,10 +8,8 @@ import { type Command, type IdentifiedCommand, type Refusal, requiredRules } fro
 import { present } from "../../lib/assert.ts";
 import type { Actor } from "../../market/changes/actor.ts";
 import { strangerActor } from "../../market/changes/stranger.ts";
-import { safeDefaultsSince } from "../../market/versions.ts";
 import { type Consistency, parseConsistency } from "./reads/consistency.ts";
 import { type AccessRule, isPublicCaller } from "./request/caller.ts";
-import { hasRulesVersion } from "./request/has-rules.ts";
 import { type HttpContext, type NodeHttpContext, rejectRequest } from "./request/http-context.ts";
 import { readJson } from "./request/json-body.ts";
 import {
@@ -33,7 +31,6 @@ import {
   type ValuesOf,
 } from "./schemas/reader.ts";
 import { createQueryParser, decodePathSegment, type PathParameter } from "./schemas/url.ts";
-import type { ChangeContext } from "./writes/change-context.ts";
 import { type AnswerOptions, readChangeBody, submitChange } from "./writes/submit-change.ts";
 
 type Method = "GET" | "POST" | "PATCH" | "DELETE";
@@ -208,7 +205,7 @@ export interface StaffEntries {
 /** Submits the command, and answers the request with the market's reply. */
 export function submit(call: AnyCall, command: NewCommand, options: AnswerOptions & StaffEntries = {}): void {
   const { context, http } = call;
-  const by = actorForCommands(context, http, options.note);
+  const by = actorForCommands(http, options.note);
   const { movement } = options;
   if (movement !== undefined) Object.assign(command, { by: { ...by, movement } });
   else if (by !== undefined) Object.assign(command, { by });
@@ -227,17 +224,11 @@ export function submit(call: AnyCall, command: NewCommand, options: AnswerOption
  * Returns the actor (API key, buyer and note) to record in the request's commands. A caller without credentials who may
  * not administer the market is marked as a stranger, once the rules know that mark.
  */
-export function actorForCommands(
-  { replicas }: ChangeContext,
-  { caller }: HttpContext,
-  note?: string,
-): Actor | undefined {
+export function actorForCommands({ caller }: HttpContext, note?: string): Actor | undefined {
   const { actor } = caller;
   if (note !== undefined) return { ...actor, note };
   if (actor !== undefined) return actor;
-  return isPublicCaller(caller) && hasRulesVersion(replicas.rules, safeDefaultsSince)
-    ? strangerActor
-    : undefined;
+  return isPublicCaller(caller) ? strangerActor : undefined;
 }
 
 /** The optional body field `note` of requests that change the stock. */

@@ -6,7 +6,7 @@
 import { parseArgs } from "node:util";
 import { present } from "../../lib/assert.ts";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
-import { type Flag, type Flags, quoteForMessage, text } from "../../lib/command-line/flags.ts";
+import { type Flag, type Flags, quoteForMessage } from "../../lib/command-line/flags.ts";
 import { config } from "../../lib/command-line/subcommand.ts";
 import { commandUnderScript } from "../../lib/command-to-type.ts";
 import { nearest } from "../../lib/nearest.ts";
@@ -15,7 +15,6 @@ import { groupByPurpose, subcommandGroups } from "./help-groups.ts";
 import type { Environment } from "./invocation.ts";
 import type { SubcommandSpec } from "./subcommand-spec.ts";
 import { subcommands } from "./subcommand-table.ts";
-import { withdrawnSettings } from "./withdrawn-settings.ts";
 
 export interface ParsedSubcommand {
   readonly kind: "run";
@@ -46,12 +45,6 @@ export function acceptedFlags(subcommand: string): Flags {
     ...(subcommandSpec(subcommand).settings === "all" && subcommandSpec("up").flags),
     ...flagsListedInHelp(subcommand),
   };
-}
-
-/** The flags that the subcommand reads from its command line and then ignores. */
-export function ignoredFlags(subcommand: string): Flags {
-  const takesSettings = subcommandSpec(subcommand).settings === "all";
-  return Object.fromEntries(takesSettings ? withdrawnSettings.map((name) => [name, text("VALUE", "")]) : []);
 }
 
 function unknownFlagFailure(subcommand: string, flags: SubcommandSpec["flags"], name: string): Error {
@@ -92,9 +85,7 @@ function readFlag(flag: Flag, { name, value, inlineValue }: Extract<Token, { kin
 
 function parseSubcommand(subcommand: string, words: readonly string[]): ParsedCommandLine {
   const { operands: names = [] } = subcommandSpec(subcommand);
-  const accepted = acceptedFlags(subcommand);
-  const ignored = ignoredFlags(subcommand);
-  const flags = { ...ignored, ...accepted };
+  const flags = acceptedFlags(subcommand);
   const given = new Map<string, readonly string[]>();
   const operands: string[] = [];
   for (const token of tokenizeArguments(flags, words)) {
@@ -103,12 +94,11 @@ function parseSubcommand(subcommand: string, words: readonly string[]): ParsedCo
     const { name } = token;
     if (name === "help" || token.rawName === "-h") return { kind: "help", subcommand };
     const flag = Object.hasOwn(flags, name) ? flags[name] : undefined;
-    if (flag === undefined) throw unknownFlagFailure(subcommand, accepted, name);
+    if (flag === undefined) throw unknownFlagFailure(subcommand, flags, name);
     const before = given.get(name) ?? [];
     if (before.length > 0 && !flag.isRepeatable) throw usageFailure(`--${name} is given twice.`);
     given.set(name, [...before, readFlag(flag, token)]);
   }
-  for (const name of Object.keys(ignored)) given.delete(name);
   checkOperands(subcommand, names, operands);
   return { kind: "run", subcommand, given, operands };
 }

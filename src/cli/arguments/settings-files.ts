@@ -8,7 +8,9 @@ import { trimSecret } from "../../lib/command-line/secret-reader.ts";
 import { envVariableOf, secretVariables } from "../../lib/command-line/setting.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { decodeTextFile } from "./json-file.ts";
-import { withdrawnSettings } from "./withdrawn-settings.ts";
+
+/** Settings that no longer exist. A stored file may still have them. */
+const withdrawnSettings = ["import-similar", "import-locations", "import-surplus"];
 
 const fileBytesMax = 64 * 1024;
 

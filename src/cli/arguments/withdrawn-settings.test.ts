@@ -17,7 +17,7 @@ async function resolveWords(
   return await resolveFlags(parsed, environment);
 }
 
-test("a withdrawn setting changes nothing, whether a flag, a variable or the settings file has it", async (t) => {
+test("a withdrawn setting changes nothing if a variable or the settings file has it", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-withdrawn-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const path = join(directory, "bazaar.json");
@@ -31,17 +31,17 @@ test("a withdrawn setting changes nothing, whether a flag, a variable or the set
         assert.ok(!JSON.stringify(expected.settings).includes(name));
         writeFileSync(path, JSON.stringify({ [name]: value, port: 8123 }));
         const environment = { [envVariableOf(name)]: value };
-        assert.deepEqual(await resolveWords([...words, `--${name}`, value], environment), expected);
+        assert.deepEqual(await resolveWords(words, environment), expected);
         assert.deepEqual(misspeltVariableWarnings(environment), []);
       }
 });
 
-test("a withdrawn setting is never suggested, and is no flag of a subcommand without settings", () => {
+test("a withdrawn setting is never suggested, and is no flag", () => {
   assert.throws(
     () => parseCommandLine(["up", "--import-similer", "ask"]),
     ({ message, advice }: CommandFailure) => /has no flag/.test(message) && !`${advice}`.includes("import-"),
   );
-  assert.throws(() => parseCommandLine(["import", "a.csv", "--import-similar", "warn"]), /has no flag/);
+  assert.throws(() => parseCommandLine(["up", "--import-similar", "warn"]), /has no flag/);
 });
 
 test("`import --similar warn` is refused with the values that exist", async () => {

@@ -22,7 +22,7 @@ interface ChangeWriter {
 }
 
 export function createChangeWriter(market: MarketLookup, context: PlanContext): ChangeWriter {
-  const { locations, findings, comparesOverwritten } = context;
+  const { locations, findings } = context;
   const parts: Uint8Array[] = [];
   const components = new BundleComponents();
   const unwritten: ItemChange[] = [];
@@ -63,7 +63,7 @@ export function createChangeWriter(market: MarketLookup, context: PlanContext): 
       return encode({ kind: "add-item", ...(source && { source }), item });
     }
     const edit = { ...change.edit, ...(product !== undefined && { product }), ...(uses && { uses }) };
-    const overwrites = comparesOverwritten ? digestOfOverwritten(change.item, edit) : undefined;
+    const overwrites = digestOfOverwritten(change.item, edit);
     return encode({
       kind: "edit-item",
       item: { kind: "id", id: change.item.id },

@@ -15,8 +15,6 @@ export interface PlanOptions extends Pick<ItemFileOptions, "job" | "decimals" | 
   readonly itemsMax: number;
   /** Whether the user has said that the rows which match no item are new. */
   readonly areItemsNew?: boolean;
-  /** Whether the market's rules can check that the overwritten values are still those of the plan. */
-  readonly comparesOverwritten?: boolean;
   readonly delivery?: DeliveryNote | undefined;
 }
 

@@ -119,7 +119,7 @@ export class FeedClient {
     this.#dialer = new Dialer(this.#replica, {
       connected: (connection) => {
         connection.send(helloFrame, this.#options.hello);
-        connection.send(serviceFrames.follow, { knownRules: latestRules, canReportAwaited: true });
+        connection.send(serviceFrames.follow, { knownRules: latestRules });
       },
       frame: (kind, body) => this.#receive(kind, body),
       lost: () => this.#step({ kind: "lost" }),

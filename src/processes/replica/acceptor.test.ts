@@ -85,7 +85,6 @@ test("a replica routes connections for replication and connections for copying i
 
 test("a replica accepts only writes, reads and cache lease messages from a front-end", (t) => {
   const { calls, frame, acceptor } = connectAs(t, "frontend");
-  frame(serviceFrames.knownRules, oldestServedRules);
   frame(serviceFrames.submissions);
   frame(readRequests);
   frame(serviceFrames.leaseRequest, 1, 0);

@@ -92,8 +92,6 @@ function handleFrontendFrame(replica: Replica, link: FrontendLink, kind: number,
       return replica.wake();
     case serviceFrames.awaited.kind:
       return replica.announceCommitOf(serviceFrames.awaited.read(body).position);
-    case serviceFrames.knownRules.kind:
-      return;
     default:
       throw new DecodeError(`a front-end sent an unexpected frame of kind ${kind}`);
   }

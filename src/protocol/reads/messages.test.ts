@@ -144,10 +144,8 @@ const samples: readonly Sample[] = [
     "070301020102",
   ),
   sample(service.follow, { knownRules: 2 }, 27, "02"),
-  sample(service.follow, { knownRules: 4, canReportAwaited: true }, 27, "0401"),
   sample(service.reportAwaited, {}, 15, ""),
   sample(service.awaited, { position: position(300) }, 31, "ac02"),
-  sample(service.knownRules, 2, 30, "02"),
   sample(service.wake, {}, 90, ""),
   sample(service.claim, { session: 3, number: 4, keys: [itemId(5), "a"] }, 80, "03040005010161"),
   sample(

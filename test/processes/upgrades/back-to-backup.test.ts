@@ -1,5 +1,5 @@
 /**
- * Follows "Going back" of docs/operate/upgrade.md in a shop that 1.0 created, with that release's payout program and a mock of
+ * Follows "Going back" of docs/operate/upgrade.md in a shop that 2.0 created, with that release's payout program and a mock of
  * Stripe. The test keeps its own ledger of what each buyer paid, is owed and was sent.
  */
 import assert from "node:assert/strict";
@@ -57,9 +57,9 @@ async function startWarehouse(t: TestContext): Promise<{ url: string; addresses:
   };
 }
 
-/** Opens a shop with 1.0. Each buyer buys one mug, and has their name as their address. */
+/** Opens a shop with 2.0. Each buyer buys one mug, and has their name as their address. */
 async function openShop(t: TestContext) {
-  const release = checkOutRelease(t, "1.0", programPaths);
+  const release = checkOutRelease(t, "2.0", programPaths);
   const folder = new ShopFolder(t);
   const installOld = (): void => folder.install(fileURLToPath(`${release}bin/bazaar.mjs`));
   const settingsPath = join(folder.directory, "bazaar.json");
@@ -200,7 +200,7 @@ async function openShop(t: TestContext) {
   return shop;
 }
 
-test("a shop goes back to its backup, and nobody is paid or served twice", needsRelease("1.0"), async (t) => {
+test("a shop goes back to its backup, and nobody is paid or served twice", needsRelease("2.0"), async (t) => {
   const [close = "", save = "", restore = "", reopen = "", ...others] = commandBlocks(
     "operate/upgrade.md",
     "Going back",

@@ -1,5 +1,5 @@
 /**
- * Upgrades three hosts of 1.0 one by one, as docs/operate/several-machines.md describes, while that release's client and payout
+ * Upgrades three hosts of 2.0 one by one, as docs/operate/several-machines.md describes, while that release's client and payout
  * program work through a load balancer. The log is on a real etcd, and the load balancer is Caddy.
  */
 import assert from "node:assert/strict";
@@ -27,8 +27,8 @@ import { skipWithoutProxy, startProxy } from "../proxy.test-support.ts";
 import { ShopFolder } from "../shop-folder.test-support.ts";
 import { operatorToken, restartWithinMs, UpgradeLoad } from "./upgrade-load.test-support.ts";
 
-const oldRules = 15;
-const skip = skipWithoutEtcd || skipWithoutProxy("caddy") || needsRelease("1.0").skip;
+const oldRules = 16;
+const skip = skipWithoutEtcd || skipWithoutProxy("caddy") || needsRelease("2.0").skip;
 
 interface Host {
   readonly folder: ShopFolder;
@@ -93,10 +93,10 @@ async function untilRules({ folder }: Host, adopted: number): Promise<void> {
   await eventually(`rules ${adopted} on all hosts`, isReached, restartWithinMs);
 }
 
-test("three hosts of 1.0 are upgraded under load, and no order or refund is lost or repeated", {
+test("three hosts of 2.0 are upgraded under load, and no order or refund is lost or repeated", {
   skip,
 }, async (t) => {
-  const release = checkOutRelease(t, "1.0", programPaths);
+  const release = checkOutRelease(t, "2.0", programPaths);
   const etcd = await EtcdCluster.start(1);
   registerCleanup(t, () => etcd.close());
   const shared = { engineUrl: etcd.url(), archive: join(temporaryDirectory(t), "archive") };
@@ -129,10 +129,10 @@ test("three hosts of 1.0 are upgraded under load, and no order or refund is lost
     assert.deepEqual(unexpectedExits(readLoggedEvents(join(folder.directory, "data/logs")), new Set()), []);
 });
 
-test("a host refuses to start beside one before 1.0, and starts once that has stopped", {
-  skip: skipWithoutEtcd || needsRelease("0.9").skip,
+test("a host refuses to start beside one before 2.0, and starts once that has stopped", {
+  skip: skipWithoutEtcd || needsRelease("1.0").skip,
 }, async (t) => {
-  const release = checkOutRelease(t, "0.9", programPaths);
+  const release = checkOutRelease(t, "1.0", programPaths);
   const etcd = await EtcdCluster.start(1);
   registerCleanup(t, () => etcd.close());
   const shared = { engineUrl: etcd.url(), archive: join(temporaryDirectory(t), "archive") };
@@ -140,9 +140,9 @@ test("a host refuses to start beside one before 1.0, and starts once that has st
   await startHost(a);
   b.folder.install(bazaarScriptPath);
   const { code, stderr } = await b.folder.attempt(b.start.replace("bazaar up", "timeout 120 bazaar up"));
-  assert.match(stderr, /before 1\.0.*: a\..*Stop the market/s);
+  assert.match(stderr, /before 2\.0.*: a\..*Stop the market/s);
   assert.equal(code, 2);
-  assert.equal((await a.folder.json<ClusterStatus>("status")).processes[0]?.rules, 14);
+  assert.equal((await a.folder.json<ClusterStatus>("status")).processes[0]?.rules, 15);
 
   a.folder.install(bazaarScriptPath);
   await a.folder.run("bazaar down");

@@ -25,9 +25,7 @@ import {
 const formats = Array.from({ length: 14 }, (_, i): ReleasedFormat => `${i + 1}-crashed`);
 /** Their rules decide the recorded requests as those of formats 3 and 12 do, so only the full depth starts them. */
 const repetitiveFormats: readonly ReleasedFormat[] = ["4-crashed", "11-crashed"];
-const previousFormat: ReleasedFormat = "13-crashed";
-/** The rules of the formats that are newer than the previous release. */
-const newerRules: Readonly<Partial<Record<ReleasedFormat, number>>> = { "14-crashed": 16 };
+const previousFormat: ReleasedFormat = "14-crashed";
 const replicas = ["order-1", "order-2", "order-3"];
 
 function open(t: TestContext, format: ReleasedFormat, damage: (data: string) => void): Promise<Market> {
@@ -67,8 +65,7 @@ for (const format of formats) {
       Object.assign(lock, lockDirectory(join(data, "order-3")));
     });
     await assertRecordedReplies(market, format);
-    const rules = newerRules[format] ?? oldestServedRules;
-    assert.deepEqual(await replicaRulesVersions(market), [rules, rules]);
+    assert.deepEqual(await replicaRulesVersions(market), [oldestServedRules, oldestServedRules]);
     assert.equal(await market.findReplicaDifferences("--deep"), "");
     if (!isFullDepth && format !== formats[0] && format !== previousFormat) return;
 

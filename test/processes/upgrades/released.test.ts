@@ -12,7 +12,7 @@ import { call } from "../../../lab/harness/http.ts";
 import { bazaar } from "../../../lab/harness/processes.ts";
 import { featureMetrics } from "../../../src/api/routes/index.ts";
 import { latestRules } from "../../../src/app/schema.ts";
-import { acceptedFlags, ignoredFlags } from "../../../src/cli/arguments/parse.ts";
+import { acceptedFlags } from "../../../src/cli/arguments/parse.ts";
 import * as client from "../../../src/client/index.ts";
 import { oldestServedRules } from "../../../src/market/versions.ts";
 import { metricFamilies } from "../../../src/protocol/metrics.ts";
@@ -71,9 +71,6 @@ const allReleases: readonly Release[] = [
 
 /** A format's second folder needs the full depth. */
 const releases = allReleases.filter(({ format }) => isFullDepth || typeof format === "number");
-
-/** What the changelog has removed from the previous release's interface. */
-const removedInterface = ["POST /orders/{number}/refunds/reverse", "reverseRefund", "restore --rules"];
 
 /** Restores a backup or an archive, which verifies its state hash. Returns the new data directory. */
 async function restore(t: TestContext, source: string): Promise<string> {
@@ -168,9 +165,7 @@ async function testReleasedDataDirectory(t: TestContext, release: Release): Prom
         }),
         ...Object.entries<string[]>(surface.verbs).flatMap(([subcommand, flags]) =>
           flags
-            .filter(
-              (flag) => !(flag.slice(2) in { ...acceptedFlags(subcommand), ...ignoredFlags(subcommand) }),
-            )
+            .filter((flag) => !(flag.slice(2) in acceptedFlags(subcommand)))
             .map((flag) => `${subcommand} ${flag}`),
         ),
         ...surface.metrics.filter((name: string) => !(name in metricFamilies || name in featureMetrics)),
@@ -178,10 +173,7 @@ async function testReleasedDataDirectory(t: TestContext, release: Release): Prom
         ...surface.client.methods.filter((name: string) => !(name in example)),
       ];
       example.close();
-      assert.deepEqual(
-        missing.filter((name) => !removedInterface.includes(name)),
-        [],
-      );
+      assert.deepEqual(missing, []);
     },
   );
 }

@@ -1,6 +1,6 @@
 /**
- * Upgrades a market of 1.0 process by process, as docs/operate/upgrade.md describes, while that release's client and payout
- * program work. The supervisor stays at 1.0 until the load has ended.
+ * Upgrades a market of 2.0 process by process, as docs/operate/upgrade.md describes, while that release's client and payout
+ * program work. The supervisor stays at 2.0 until the load has ended.
  */
 import assert from "node:assert/strict";
 import { rmSync, symlinkSync } from "node:fs";
@@ -17,7 +17,7 @@ import { isFullDepth, registerCleanup, startMarket } from "../market.test-suppor
 import { ShopFolder } from "../shop-folder.test-support.ts";
 import { operatorToken, readSettings, restartWithinMs, UpgradeLoad } from "./upgrade-load.test-support.ts";
 
-const oldRules = 15;
+const oldRules = 16;
 
 /** Restarts a process with this signal, and returns the newest rules that its next run knows. */
 async function restart(market: Market, name: string, signal: NodeJS.Signals = "SIGTERM") {
@@ -31,7 +31,7 @@ async function restart(market: Market, name: string, signal: NodeJS.Signals = "S
 const adoptedRules = async (market: Market) => (await market.processes("order")).map(({ rules }) => rules);
 
 function installOldRelease(t: TestContext): readonly [URL, ShopFolder] {
-  const [release, folder] = [checkOutRelease(t, "1.0", programPaths), new ShopFolder(t)];
+  const [release, folder] = [checkOutRelease(t, "2.0", programPaths), new ShopFolder(t)];
   folder.install(fileURLToPath(`${release}bin/bazaar.mjs`));
   return [release, folder];
 }
@@ -39,7 +39,7 @@ function installOldRelease(t: TestContext): readonly [URL, ShopFolder] {
 /** The harness would otherwise state the access of a market of one's own. */
 const environment = { BAZAAR_TOKEN: operatorToken, BAZAAR_MIN_ACCESS: "" };
 
-/** Starts a market of 1.0 in the folder, and upgrades it. It must have these `settings`, and keep them. */
+/** Starts a market of 2.0 in the folder, and upgrades it. It must have these `settings`, and keep them. */
 async function upgradeUnderLoad(
   t: TestContext,
   release: URL,
@@ -85,8 +85,8 @@ async function upgradeUnderLoad(
   await load.verifySettings();
 }
 
-test("a shop that `init` of 1.0 made is upgraded under load, and no order or refund is lost or repeated", {
-  ...needsRelease("1.0"),
+test("a shop that `init` of 2.0 made is upgraded under load, and no order or refund is lost or repeated", {
+  ...needsRelease("2.0"),
 }, async (t) => {
   const [release, folder] = installOldRelease(t);
   // The payout program refunds only payments in the market's currency, and the load pays in dollars.
@@ -100,7 +100,7 @@ const definition = { name: "shop", resource: "stocks", sides: ["buy"], items: []
 /** A new market would differ in both. */
 const openSettings = { access: { kind: "open" }, itemDefaults: { requiresShipping: false } };
 
-test("an open market of 1.0 keeps its settings", needsRelease("1.0"), async (t) => {
+test("an open market of 2.0 keeps its settings", needsRelease("2.0"), async (t) => {
   const [release, folder] = installOldRelease(t);
   if (isFullDepth) return await upgradeUnderLoad(t, release, folder, { definition }, openSettings);
   const options = { definition, standalone: true, environment };
@@ -113,14 +113,14 @@ test("an open market of 1.0 keeps its settings", needsRelease("1.0"), async (t) 
   assert.partialDeepStrictEqual(await readSettings(operator), openSettings);
 });
 
-test("the subcommands refuse a market that a version before 1.0 has started, but stop it", {
-  ...needsRelease("0.9"),
+test("the subcommands refuse a market that a version before 2.0 has started, but stop it", {
+  ...needsRelease("1.0"),
 }, async (t) => {
-  const entry = fileURLToPath(`${checkOutRelease(t, "0.9", programPaths)}bin/bazaar.mjs`);
+  const entry = fileURLToPath(`${checkOutRelease(t, "1.0", programPaths)}bin/bazaar.mjs`);
   const market = await startMarket(t, { standalone: true, entry });
   for (const words of [["status"], ["key", "list"], ["backup", market.file("refused.bak")]] as const) {
     const { code, stderr } = await market.run(words[0], ...words.slice(1));
-    assert.match(stderr, /started by a version before 1\.0.*Stop the market/s);
+    assert.match(stderr, /started by a version before 2\.0.*Stop the market/s);
     assert.equal(code, 1);
   }
   assert.equal((await market.run("down")).code, 0);

@@ -12,12 +12,10 @@ import { type Location, locationRow } from "../../../market/stock/locations.ts";
 import { countParts } from "../../../market/tables/order-line.ts";
 import type { ItemRow, OrderRow, OrderState } from "../../../market/tables/rows.ts";
 import { slicesOfWork, workPerTurn } from "../../../market/values/work.ts";
-import { safeDefaultsSince } from "../../../market/versions.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { readItemRows, readOrders, readRows } from "../reads/decoding.ts";
 import { askReplicas, freshnessAt, type ReadServices } from "../reads/read-services.ts";
-import { hasRulesVersion } from "../request/has-rules.ts";
 import type { NodeHttpContext } from "../request/http-context.ts";
 import { exportLimits, httpLimits } from "../request/limits.ts";
 import type { Problem } from "../request/problem.ts";
@@ -309,8 +307,7 @@ export class TableReads {
     void
   > {
     const { since, until } = period;
-    // Replicas of older rules cannot select a period, and send all changes.
-    const time = hasRulesVersion(this.#services.replicas.rules, safeDefaultsSince) && {
+    const time = {
       ...(since !== undefined && { since: Math.max(0, since) }),
       ...(until !== undefined && { until: Math.max(0, until) }),
     };
@@ -319,9 +316,7 @@ export class TableReads {
       const { rows, next } = await this.#queryList({ ...query, withinMs: requestTimeouts.readDeadlineMs });
       if (next === undefined) throw new TableUnavailable();
       yield {
-        rows: readChanges(rows).filter(
-          ({ at, position }) => position <= this.#snapshotPosition && isInPeriod(period, at),
-        ),
+        rows: readChanges(rows).filter(({ position }) => position <= this.#snapshotPosition),
         next: next < this.#snapshotPosition ? next : undefined,
       };
       after = next;

@@ -365,7 +365,7 @@ describe("strangers in an open market", () => {
   });
 
   test("strangers can order during an upgrade, and their orders are marked once the rules know the mark", async (t) => {
-    const { ok, refused, upgrade } = await startOpenMarket(t, { rules: 15 });
+    const { ok, refused, upgrade } = await startOpenMarket(t, { replayedRules: 15 });
     await refused("item-not-found", "GET /stocks/Secret", undefined, proxied);
     await ok("POST /orders", { name: "Plain", quantity: 1 }, proxied);
     await upgrade();

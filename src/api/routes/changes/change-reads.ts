@@ -10,7 +10,6 @@
 import { present } from "../../../lib/assert.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { safeDefaultsSince } from "../../../market/versions.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
@@ -32,13 +31,7 @@ import {
   respondProblem,
 } from "../../http/request/http-context.ts";
 import { changeFeedLimits } from "../../http/request/limits.ts";
-import {
-  feedPositionLost,
-  itemNotFound,
-  problem,
-  rulesVersionProblem,
-  tooManyListRequests,
-} from "../../http/request/problem.ts";
+import { feedPositionLost, itemNotFound, problem, tooManyListRequests } from "../../http/request/problem.ts";
 import { isDisconnected } from "../../http/request/unread-replies.ts";
 import type { Call } from "../../http/route.ts";
 import type { ListRenderer } from "../../http/route-context.ts";
@@ -127,11 +120,6 @@ export class ChangeReads {
         http,
         problem("malformed", "before reads backward. Send it without after and wait."),
       );
-    const tooEarly =
-      before === undefined
-        ? undefined
-        : rulesVersionProblem(this.#services.replicas.rules, safeDefaultsSince, "reading backward");
-    if (tooEarly !== undefined) return respondProblem(http, tooEarly);
     if (isLostPosition(restorations, after))
       return rejectRequest(http, feedPositionLost(after, lastSurvivingPosition(restorations, after)));
     if (this.#activeReadCount >= changeFeedLimits.concurrent)

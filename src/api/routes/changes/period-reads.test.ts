@@ -3,15 +3,14 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { testSeed } from "../../../../scripts/test-seed.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
-import { oldestServedRules } from "../../../market/versions.ts";
 import { shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
 
 const hourMs = 3_600_000;
 const random = seededRandom(testSeed);
 const below = (bound: number): number => integerBetween(random, 0, bound - 1);
 
-async function drawShop(t: TestContext, options: { rules?: number } = {}) {
-  const shop = await shopFor(t, options);
+async function drawShop(t: TestContext) {
+  const shop = await shopFor(t);
   const { world, ok, send } = shop;
   for (const name of ["Cup", "Pot"]) await shop.add(name, { quantity: 999 });
   const times: number[] = [];
@@ -27,40 +26,36 @@ async function drawShop(t: TestContext, options: { rules?: number } = {}) {
   return { ...shop, times };
 }
 
-for (const [name, options] of [
-  ["the latest", {}],
-  ["older", { rules: oldestServedRules }],
-] as const)
-  test(`under ${name} rules, a period's export has the rows of that period, even after the clock was set back`, async (t) => {
-    const { world, times } = await drawShop(t, options);
-    const lines = async (path: string): Promise<string[]> => {
-      const reply = await fetch(world.url + path);
-      assert.equal(reply.status, 200, path);
-      return (await reply.text())
-        .trim()
-        .split("\n")
-        .slice(1)
-        .map((line) => line.trim());
-    };
-    for (const path of [
-      "/orders?format=csv&payments=true",
-      "/changes?format=csv",
-      "/reports/cash-book?format=csv",
-    ]) {
-      const all = await lines(path);
-      assert.ok(all.length > 10, path);
-      for (let i = 0; i < 4; i++) {
-        const start = times[below(times.length)] ?? 0;
-        const [since, until] = [i === 0 ? 0 : start, start + 1 + below(20 * hourMs)];
-        const period = `${i === 0 ? "" : `&since=${new Date(since).toISOString()}`}&until=${new Date(until).toISOString()}`;
-        const isInPeriod = (line: string): boolean => {
-          const at = Date.parse(/\d{4}-\d\d-\d\dT[\d:.]+Z/.exec(line)?.[0] ?? assert.fail(line));
-          return at >= since && at < until;
-        };
-        assert.deepEqual(await lines(path + period), all.filter(isInPeriod), path + period);
-      }
+test("a period's export has the rows of that period, even after the clock was set back", async (t) => {
+  const { world, times } = await drawShop(t);
+  const lines = async (path: string): Promise<string[]> => {
+    const reply = await fetch(world.url + path);
+    assert.equal(reply.status, 200, path);
+    return (await reply.text())
+      .trim()
+      .split("\n")
+      .slice(1)
+      .map((line) => line.trim());
+  };
+  for (const path of [
+    "/orders?format=csv&payments=true",
+    "/changes?format=csv",
+    "/reports/cash-book?format=csv",
+  ]) {
+    const all = await lines(path);
+    assert.ok(all.length > 10, path);
+    for (let i = 0; i < 4; i++) {
+      const start = times[below(times.length)] ?? 0;
+      const [since, until] = [i === 0 ? 0 : start, start + 1 + below(20 * hourMs)];
+      const period = `${i === 0 ? "" : `&since=${new Date(since).toISOString()}`}&until=${new Date(until).toISOString()}`;
+      const isInPeriod = (line: string): boolean => {
+        const at = Date.parse(/\d{4}-\d\d-\d\dT[\d:.]+Z/.exec(line)?.[0] ?? assert.fail(line));
+        return at >= since && at < until;
+      };
+      assert.deepEqual(await lines(path + period), all.filter(isInPeriod), path + period);
     }
-  });
+  }
+});
 
 test("the links of a backward read lead through the reversed feed, and end", async (t) => {
   const { world, ok, refused } = await drawShop(t);
@@ -74,11 +69,4 @@ test("the links of a backward read lead through the reversed feed, and end", asy
     assert.deepEqual(found, (await ok(`GET /changes?limit=1000${filter}`)).reverse());
   }
   for (const other of ["after=0", "wait=1"]) await refused("malformed", `GET /changes?before=5&${other}`);
-});
-
-test("a backward read is refused until every replica can answer it", async (t) => {
-  const { ok, refused, upgrade } = await shopFor(t, { rules: oldestServedRules });
-  await refused("unavailable", "GET /changes?before=0");
-  await upgrade();
-  assert.deepEqual(await ok("GET /changes?before=0"), []);
 });

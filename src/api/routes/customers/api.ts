@@ -13,7 +13,6 @@ import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import { numbersOf } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { safeDefaultsSince } from "../../../market/versions.ts";
 import { TableReads, TableRefused, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
@@ -25,13 +24,7 @@ import {
   respondProblem,
 } from "../../http/request/http-context.ts";
 import { changeFeedLimits, listLimits } from "../../http/request/limits.ts";
-import {
-  malformed,
-  outcomeUnknown,
-  problem,
-  readTimedOut,
-  rulesVersionProblem,
-} from "../../http/request/problem.ts";
+import { malformed, outcomeUnknown, problem, readTimedOut } from "../../http/request/problem.ts";
 import { actorForCommands, route } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { flag, integerIn, text } from "../../http/schemas/fields.ts";
@@ -118,11 +111,6 @@ export const api = featureApi({
             malformed("customer must be a text, unless order or hold replaces it; give exactly one of them"),
           );
         const purchase = order === undefined ? hold && { hold } : { order: orderNumber(order) };
-        // The previous rules cannot refuse an erasure, and a check by the front-end alone could be overtaken.
-        const tooEarly = force
-          ? undefined
-          : rulesVersionProblem(context.replicas.rules, safeDefaultsSince, "an erasure without force");
-        if (tooEarly !== undefined) return respondProblem(http, tooEarly);
         void eraseCustomer(context, http, { customer: customer ?? "", purchase, after, force });
       },
     }),
@@ -196,7 +184,7 @@ async function eraseCustomer(
   // The first request (`after` is 0) always submits an erasure, even if the search found nothing. The market's tables
   // may name the customer even if no order or change does.
   if (orders.length + changes.size > 0 || after === 0) {
-    const by = actorForCommands(context, http);
+    const by = actorForCommands(http);
     const command = {
       customer,
       orders: numbersOf(orders),

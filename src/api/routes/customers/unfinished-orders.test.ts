@@ -6,7 +6,6 @@ import { idempotencyKeyId } from "../../../app/fixture.test-support.ts";
 import { type Command, decodeCommand, encodeCommand } from "../../../app/schema.ts";
 import { longTest } from "../../../lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
-import { surrendersSince } from "../../../market/versions.ts";
 import type { WorldOptions } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import { shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
 
@@ -243,13 +242,4 @@ longTest("purchases with more orders than one command can list are erased in sma
   }
   assert.deepEqual(await erase({ customer: "ann" }), []);
   assert.deepEqual(await ok("GET /orders?customer=ann"), []);
-});
-
-test("a market whose rules cannot refuse an erasure erases only with `force`", async (t) => {
-  const { buy, ok, refused, upgrade } = await openShop(t, { rules: surrendersSince });
-  for (const customer of ["ann", "bob"]) await buy("Lamp", { customer });
-  assert.match((await refused("unavailable", forget, { customer: "ann" })).message, /without force/);
-  assert.equal((await ok(forget, { customer: "bob", force: true })).orders, 1);
-  await upgrade();
-  await refused("orders-unfinished", forget, { customer: "ann" });
 });

@@ -8,7 +8,7 @@ const describeLines = ({ lines }: { lines: Record<string, unknown>[] }): string[
   lines.map(({ name, quantity, priceMinor }) => `${quantity} ${name} at ${priceMinor}`);
 
 test("a reference that a buyer chose never becomes the payment of their order", async (t) => {
-  const shop = await shopFor(t, { rules: 15 });
+  const shop = await shopFor(t, { replayedRules: 15 });
   const asShop = (request: string, body?: object) => shop.ok(request, body, localTokenHeaders);
   await shop.add("Tea", { quantity: 4 });
   await asShop("POST /orders", { name: "Tea", quantity: 1, reference: "pi_ada" });

@@ -136,7 +136,7 @@ test("a confirmation that keeps or repeats the hold's reference, or comes from a
 });
 
 test("after an upgrade, only the payment that bought an order under the rules of 1.0 is answered with it", async (t) => {
-  const { ok, refused, newHold, upgrade } = await startShop(t, { rules: 15 });
+  const { ok, refused, newHold, upgrade } = await startShop(t, { replayedRules: 15 });
   const [confirmed, settled] = [await newHold(), await newHold()];
   await ok(confirmed, { reference: "pay-1" });
   await ok(settled, callback("pay-1"));
@@ -160,7 +160,7 @@ test("a forgotten `included` is refused with both sums, and the corrected call s
 });
 
 test("a refusal that the rules of 1.0 have stored stays final", async (t) => {
-  const { refused, newHold, upgrade } = await startShop(t, { rules: 15 });
+  const { refused, newHold, upgrade } = await startShop(t, { replayedRules: 15 });
   const confirm = await newHold();
   await refused("hold-changed", confirm, callback("pay-1", paidWith(vat)));
   await upgrade();

@@ -89,10 +89,3 @@ for (const [heading, field] of Object.entries(fields))
     // The edit comes before the look-up, between the look-up and the first part, and after it.
     for (const outcome of ["file-refused", "item-edited", "locked"]) assert(outcomes.has(outcome), outcome);
   });
-
-test("under the previous rules, an import edits a price as before", async (t) => {
-  const world = await startWorldForTest(t, { rules: 15 });
-  await importSuccessfully(world, "name,sku,price\nMug,M,5");
-  assert.equal((await importSuccessfully(world, "sku,price\nM,6")).changed, 1);
-  assert.equal((await world.get("/stocks/Mug")).body.data.priceMinor, 600);
-});

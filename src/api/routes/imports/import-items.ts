@@ -72,7 +72,7 @@ async function importFile(call: Call<undefined, ImportOptions>, bytes: Uint8Arra
     if (!dryRun) outcome = await applyCommittedImport(context);
   } else if (findings.problemCount === 0 && parts.length > 0) {
     const note = options.note ?? (deliveryName && shortenText(`Delivery ${deliveryName}`));
-    const actor = actorForCommands(context, http, note);
+    const actor = actorForCommands(http, note);
     // A dry run is submitted too, so that the market checks it without applying it.
     outcome = await submitImport(context, parts, actor, dryRun, planned.delivery?.deliveryToStore);
   }

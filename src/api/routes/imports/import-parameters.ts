@@ -18,17 +18,12 @@ import { field, Invalid, invalid, type ValuesOf } from "../../http/schemas/reade
 import { type Parameter, parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
 
 const pairList = { type: "array", items: { type: "string", pattern: "=" } } as const;
-const withoutEffect = (habit: string): Parameter<boolean> =>
-  parameter(`Has no effect. Bazaar always ${habit}.`, queryBoolean);
 
-/** The parameters about questions, which the import of parcels has too. */
-export const questionParameters = {
-  ask: withoutEffect("asks if a file leaves a doubt"),
-  answer: repeatedParameter(
-    "If Bazaar is unsure how to read a file, its reply lists `choices`. Send the file again with the `answer` of one choice, such as `hidden=skip`. You can repeat this parameter.",
-    field(pairList, (values) => parseAnswers(values as string[])),
-  ),
-};
+/** The import of parcels has this parameter too. */
+export const answerParameter = repeatedParameter(
+  "If Bazaar is unsure how to read a file, its reply lists `choices`. Send the file again with the `answer` of one choice, such as `hidden=skip`. You can repeat this parameter.",
+  field(pairList, (values) => parseAnswers(values as string[])),
+);
 
 function parseAnswers(given: readonly string[]): Answers | Invalid {
   const answers = new Map<string, string>();
@@ -68,7 +63,7 @@ export const importOptions = {
     "What the file is for: `edit` adds and updates items, `receive` adds the units of a `delivery`, and `count` replaces the stock. `receive` and `count` change nothing but the stock. Default: `receive` if you send `delivery`, and otherwise `edit`.",
     oneOfWords("edit", "receive", "count"),
   ),
-  ...questionParameters,
+  answer: answerParameter,
   dryRun: parameter(
     "If true, nothing is imported. The reply says what would change, and lists every problem.",
     queryBoolean,
@@ -107,8 +102,6 @@ export const importOptions = {
     "Use this if the file has another name for one of your locations. For example, `Warehouse North=north` makes Bazaar read the file's `Warehouse North` as your existing location `north`.",
     textList,
   ),
-  requireLocation: withoutEffect("asks where you counted, if an item lies at other locations than `default`"),
-  refuseSurplus: withoutEffect("refuses a count that would leave an item with more units than you counted"),
   sheet: parameter("The sheet to read, if a workbook has several that may have the table.", anyText),
   note: parameter("Your reason for the change. The change feed shows this note.", text),
   encoding: parameter(

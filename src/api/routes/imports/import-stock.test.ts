@@ -259,7 +259,7 @@ test("a count must say where the units lie of an item that has other locations",
   const items = "name,price,quantity @ default,quantity @ north\nTea,1,,5\nTin,1,,1\nMug,1,2,3\nPen,1,4,";
   await importSuccessfully(world, items);
   await world.post("/orders", { name: "Tin", quantity: 1 });
-  const strict = "?setStock=true&requireLocation=true";
+  const strict = "?setStock=true";
   for (const row of ["Tea,5", "Tea,0\nMug,5", "Tin,5", "Mug,5"]) {
     const file = `name,quantity\n${row}`;
     assert.partialDeepStrictEqual((await postImport(world, file, strict)).body.error, {

@@ -16,9 +16,7 @@ import { ImportLocations } from "../../../imports/match/import-locations.ts";
 import { DeliveryNote, foldDeliveryName } from "../../../imports/plan/delivery-note.ts";
 import { type ImportPlan, planChanges } from "../../../imports/plan/import-plan.ts";
 import type { PlanOptions } from "../../../imports/plan/plan-context.ts";
-import { safeDefaultsSince } from "../../../market/versions.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { createMarketLookup } from "./create-market-lookup.ts";
 import { type ImportOptions, jobOf } from "./import-parameters.ts";
@@ -77,12 +75,9 @@ export async function planImport(
 
   // 3. Match the rows to the market's items, and work out the changes.
   const delivery = deliveryName === undefined ? undefined : new DeliveryNote(deliveryName, earlierDelivery);
-  // Older replicas can neither compare overwritten values, nor look up recent deliveries.
-  const hasSafeDefaults = hasRulesVersion(context.replicas.rules, safeDefaultsSince);
   const planOptions: PlanOptions = {
     ...fileOptions,
     areItemsNew: options.similar === "new",
-    comparesOverwritten: hasSafeDefaults,
     delivery,
     market,
     maxStock: context.maxQuantity,
@@ -95,7 +90,7 @@ export async function planImport(
   const lacksItems =
     plan.findings.problems[0]?.code === "unknown-item" && !Object.values(plan.totals).some(Boolean);
   if (lacksItems && !changesOnlyStock(job)) plan.findings.add(nameColumnQuestion(file));
-  if (delivery && !earlierDelivery && hasSafeDefaults)
+  if (delivery && !earlierDelivery)
     plan.findings.addUrgent(unanswered(job, [await repetitionQuestion(tables, delivery)]));
   return { file, plan, locations, delivery, lookup, position: tables.position };
 }

@@ -177,11 +177,7 @@ test("whichever column has a huge text in every row, the reply stays small", asy
       { sku: "A", quantity: "1" },
       "name,sku,quantity,unit,location,bin",
     ],
-    [
-      "to-ship/import?ask=true",
-      { order: "0", tracking: "T" },
-      "order,tracking,location,line,quantity,status",
-    ],
+    ["to-ship/import?", { order: "0", tracking: "T" }, "order,tracking,location,line,quantity,status"],
   ] as const)
     for (const heading of headings.split(",")) {
       const cells = { ...row, [heading]: ['t="s"', "0"] as const };

@@ -45,7 +45,7 @@ test("a count sheet lists each shelf, keeps users' text as text, and comes back 
       /(?<=[,;])(?=[,;]\d+[,;]v1:)/g,
       `${count}`,
     );
-    const { body } = await world.get("/stocks/import?job=count&ask=true", { method: "POST", body: filled });
+    const { body } = await world.get("/stocks/import?job=count", { method: "POST", body: filled });
     assert.partialDeepStrictEqual(body, { data: { problemCount: 0, warningCount: 0 } });
     assert.equal((await ok("GET /stocks/=Mug")).quantity, 2 * count);
   }

@@ -62,7 +62,7 @@ function replayRulesV1Reply(
   otherwise: () => void,
 ): void {
   const { context, http } = call;
-  const by = actorForCommands(context, http);
+  const by = actorForCommands(http);
   const nowMs = context.now();
   if (context.replicas.admission(nowMs, 1) !== "open") return otherwise();
   return context.replicas.submit(

@@ -38,7 +38,7 @@ test("in drawn histories, a ticket is linked to its hall without a question only
 });
 
 test("an import is refused too, and the rules of 1.0 ask nothing", async (t) => {
-  const { ok, add, upgrade, world } = await shopFor(t, { rules: 15 });
+  const { ok, add, upgrade, world } = await shopFor(t, { replayedRules: 15 });
   for (const name of ["Hall", "Early", "Late"]) await add(name, { quantity: seats });
   for (const name of ["Early", "Late"]) await ok("POST /orders", { name, quantity: 1 });
   await ok("PATCH /stocks/Early", usingHall);

@@ -19,7 +19,7 @@ test("two edits cannot make the period of an item or a product end before it beg
 });
 
 test("an item whose period was reversed under 1.0 can still be edited otherwise", async (t) => {
-  const { ok, add, upgrade } = await shopFor(t, { rules: 15 });
+  const { ok, add, upgrade } = await shopFor(t, { replayedRules: 15 });
   await add("Coat", { quantity: 1, availableFrom: april });
   await ok("PATCH /stocks/Coat", { availableUntil: march });
   await upgrade();

@@ -86,7 +86,7 @@ test("an integer that is missing or out of range is refused with its field and i
 });
 
 test("a refund with a reference must say how it is paid, but the retry of one that 1.0 accepted gets its reply", async (t) => {
-  const { ok, refused, upgrade } = await shopFor(t, { rules: 15 });
+  const { ok, refused, upgrade } = await shopFor(t, { replayedRules: 15 });
   await ok("POST /orders", { name: "FishCo", quantity: 1, reference: "card-1" });
   const [refund, ticket] = ["POST /orders/0/refunds", { refundMinor: 1, reference: "ticket-78" }];
   const [oldKey, newKey] = [{ "idempotency-key": "old" }, { "idempotency-key": "new" }];
@@ -170,7 +170,7 @@ test("in drawn orders, a swap for the same goods without adjustments is either r
 });
 
 test("a return of units that may have left either of two locations must say where they are", async (t) => {
-  const { ok, refused, add, upgrade, world } = await shopFor(t, { rules: 15 });
+  const { ok, refused, add, upgrade, world } = await shopFor(t, { replayedRules: 15 });
   for (const name of ["north", "south"]) await ok("POST /locations", { name });
   const locations = ["north", "south"].map((name) => ({ name, quantity: 3 }));
   await add("Mug", { requiresShipping: true, locations });

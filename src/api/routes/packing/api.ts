@@ -42,7 +42,7 @@ import {
   fileWarningSchema,
   findingFields,
 } from "../imports/finding-replies.ts";
-import { columnParameter, importOptions, questionParameters } from "../imports/import-parameters.ts";
+import { answerParameter, columnParameter, importOptions } from "../imports/import-parameters.ts";
 import { ImportSlot } from "../imports/import-slot.ts";
 import { notImportedProblem } from "../imports/import-submission.ts";
 import { columnTableSchema, sheetSchema, tableBody, tableReadingFields } from "../imports/reading-schemas.ts";
@@ -248,7 +248,7 @@ export const api = featureApi({
         column: columnParameter(parcelFields, "tracking", "Consignment Number"),
         encoding: importOptions.encoding,
         sheet: importOptions.sheet,
-        ...questionParameters,
+        answer: answerParameter,
       },
       unreadBody: tableBody("order,tracking\n0,DHL 0034\n"),
       reply: data(importReply),

@@ -37,7 +37,6 @@ export type ImportCall = Call<
   undefined,
   {
     readonly dryRun?: boolean;
-    readonly ask?: boolean;
     readonly answer?: Answers;
     readonly column?: ColumnAnswers<ParcelField>;
     readonly encoding?: string;
@@ -155,7 +154,7 @@ async function shipParcel(
   if (plan === "waits" || plan instanceof Finding || "reason" in plan) return plan;
   if (query.dryRun) return plan;
   const command = { ...plan.command, ifRevision: revisionsOf(parcel.state).length };
-  const by = actorForCommands(context, http);
+  const by = actorForCommands(http);
   const reply = await submitWithRequestId(context, (id) => ({ ...command, id, ...(by && { by }) }));
   // The outcome is unknown if no reply came, or if the market no longer remembers the request's id (`too-old`).
   if (reply === undefined || reply.kind === "too-old") throw new TableUnavailable();

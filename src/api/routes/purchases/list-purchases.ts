@@ -13,10 +13,8 @@ import { isUnsettled, linkedOrders } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { isSameCustomer } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { safeDefaultsSince } from "../../../market/versions.ts";
 import { respondCollectedPage, type SearchStep } from "../../http/collected-page.ts";
 import type { TableReads } from "../../http/exports/table-reads.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
@@ -32,7 +30,7 @@ export const purchaseFilters = {
   limit,
 };
 type Filter = ValuesOf<typeof purchaseFilters>;
-type Listing = Filter & { readonly cardRefunds: CardRefunder | undefined; readonly mayNeedStaff: boolean };
+type Listing = Filter & { readonly cardRefunds: CardRefunder | undefined };
 type ListedPurchase = ShownPurchase &
   Record<"customer" | "debtor", string | undefined> & { placedAt: string };
 
@@ -73,11 +71,11 @@ async function candidatePurchase(
 }
 
 async function* searchPurchases(reads: TableReads, filter: Listing): AsyncGenerator<SearchStep, void> {
-  const { customer, order, before, mayNeedStaff } = filter;
+  const { customer, order, before } = filter;
   const selection = {
     ...((customer ?? order) === undefined && {
       unsettled: true as const,
-      ...(mayNeedStaff && { mayNeedStaff }),
+      mayNeedStaff: true as const,
     }),
     ...toOrderSelection({
       ...(customer !== undefined && { customer }),
@@ -96,7 +94,6 @@ async function* searchPurchases(reads: TableReads, filter: Listing): AsyncGenera
 
 export function listPurchases(call: Call<undefined, Filter>): void {
   const { cardRefunds } = readSettingValues(payoutSettings, call.context.config);
-  const mayNeedStaff = hasRulesVersion(call.context.replicas.rules, safeDefaultsSince);
-  const listing = { ...call.query, cardRefunds, mayNeedStaff };
+  const listing = { ...call.query, cardRefunds };
   respondCollectedPage(call, "before", (reads) => searchPurchases(reads, listing));
 }

@@ -172,28 +172,6 @@ test("a card refund that is corrected to cash is a refund in the cash book, and 
   assert.deepEqual(await cashBook(), ["refund -500 cash", "correction 500 cash"]);
 });
 
-test("under the previous release's rules, a request with a movement or with `paid` is refused whole", async (t) => {
-  const { send, ok, buy } = await openShop(t, { rules: 15 });
-  await buy();
-  const plate = { name: "Plate", quantity: 1 };
-  for (const [path, body] of [
-    ["/0/movements", { amountMinor: 1, method: "cash" }],
-    ["/0/refunds", { refundMinor: 1, ...inCash }],
-    ["/0/refunds?dryRun=true", { refundMinor: 1, ...inCash }],
-    ["/0/exchange", { return: onePlate.lines, lines: [plate], paid: "unpaid" }],
-    ["", { ...plate, paid: "elsewhere" }],
-  ] as const)
-    assert.match(
-      (await send(`POST /orders${path}`, body)).error.message,
-      /does not support this request yet/,
-      path,
-    );
-  assert.deepEqual(
-    (await ok("GET /orders")).map(({ revision }: { revision?: number }) => revision),
-    [undefined],
-  );
-});
-
 test("no money moves while the balance is unknown, unless the purchase was settled by hand", async (t) => {
   const { ok, buy, move, obstacleTo, purchase } = await openShop(t);
   await buy();

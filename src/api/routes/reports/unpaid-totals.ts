@@ -2,11 +2,9 @@
 import { present } from "../../../lib/assert.ts";
 import { quarterHourMs } from "../../../lib/iso-time.ts";
 import { type PeriodBounds, periodIndexOf } from "../../../market/revenue/revenue-report.ts";
-import { safeDefaultsSince } from "../../../market/versions.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import type { ReadServices } from "../../http/reads/read-services.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import { exportLimits } from "../../http/request/limits.ts";
 import { readUnpaid } from "../orders/reading/read-unpaid.ts";
 
@@ -31,7 +29,7 @@ export async function readUnpaidTotals(services: ReadServices, bounds: PeriodBou
   const selection = {
     unsettled: true,
     // A purchase with an unpaid order always needs staff.
-    ...(hasRulesVersion(services.replicas.rules, safeDefaultsSince) && { mayNeedStaff: true as const }),
+    mayNeedStaff: true,
     time: { since: timeOf(0), until: timeOf(-1) },
   } as const;
   for await (const { orders, next } of reads.newestOrders(selection, exportLimits.rowsPerPage)) {

@@ -69,7 +69,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
   });
 
   test("under the rules of 1.0, an admin key skips the queue whether it asks to or not", async (t) => {
-    const { ok, add, world } = await shopFor(t, { rules: 15 });
+    const { ok, add, world } = await shopFor(t, { replayedRules: 15 });
     await add("Rare", { quantity: 2 });
     await ok("POST /sales", { name: "drop", items: ["Rare"] });
     const asAdmin = bearer((await addKey(world, "admin")).secret);

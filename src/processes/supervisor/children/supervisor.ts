@@ -169,7 +169,7 @@ export class Supervisor {
     const last = this.#processes.findLastIndex(({ plan: { role } }) => role === plan.role);
     this.#processes = this.#processes.toSpliced(last + 1, 0, process);
     process.spawn();
-    process.set({ kind: "start", config, hearsSignals: true });
+    process.set({ kind: "start", config });
     if (this.#remoteReplicas.length > 0)
       process.updateReplicas([...(this.#localReplicas ?? []), ...this.#remoteReplicas]);
     this.#sendWatchLevel(process);
@@ -230,7 +230,7 @@ export class Supervisor {
 
   configure(configs: readonly ProcessConfig[]): void {
     for (const config of configs) {
-      present(this.process(config.name), config.name).set({ kind: "start", config, hearsSignals: true });
+      present(this.process(config.name), config.name).set({ kind: "start", config });
     }
   }
 

@@ -7,7 +7,7 @@ import { quoteCommand } from "../../../lib/command-to-type.ts";
 import { LineReader } from "../../../lib/line-reader.ts";
 import type { ClusterStatus } from "../../../protocol/process.ts";
 import type { WatchLevel } from "../../../protocol/request-events.ts";
-import { readSupervisorFile } from "../data-directory/supervisor-file.ts";
+import { readSupervisorFile, type SupervisorFile } from "../data-directory/supervisor-file.ts";
 import { type ControlReply, type ControlRequest, controlLimits, digestTimeoutMs } from "./control.ts";
 
 /** No supervisor runs for this data directory. */
@@ -110,17 +110,20 @@ export async function askSupervisorOrThrow(data: string, request: ControlRequest
   return reply;
 }
 
-/** A supervisor does not name its version. It records all settings that it knows, and 1.0 was the first to know this one. */
-const settingSince1 = "card-refunds";
+/** A supervisor does not name its version. It records all settings that it knows, and those of 2.0 are the oldest without `import-similar` and with `card-refunds`. */
+function isTooOld({ settings }: SupervisorFile): boolean {
+  const knows = (setting: string): boolean => settings.some(({ name }) => name === setting);
+  return knows("import-similar") || !knows("card-refunds");
+}
 
-/** Throws `CommandFailure` if the supervisor is older than 1.0. `down` does not ask for the status, so it stops any version. */
+/** Throws `CommandFailure` if the supervisor is older than 2.0. `down` does not ask for the status, so it stops any version. */
 export async function askStatus(data: string): Promise<ClusterStatus> {
   const file = readSupervisorFile(resolvePath(data));
   const reply = await askSupervisorOrThrow(data, { verb: "status" });
   if (reply.kind !== "status") throw commandFailure("The supervisor did not return a status.");
-  if (file === undefined || file.settings.some(({ name }) => name === settingSince1)) return reply.cluster;
+  if (file === undefined || !isTooOld(file)) return reply.cluster;
   throw commandFailure(
-    `The market in ${resolvePath(data)} was started by a version before 1.0, which cannot work together with this one.`,
+    `The market in ${resolvePath(data)} was started by a version before 2.0, which cannot work together with this one.`,
     `Stop the market with ${quoteCommand("down")}, and start it with this version (docs/operate/upgrade.md).`,
   );
 }

@@ -123,7 +123,7 @@ export class HostGroup implements RemoteHosts {
     if (tooOldHosts.length === 0) return group;
     await group.close();
     throw usageFailure(
-      `These hosts run a version before 1.0, which cannot work together with this one: ${tooOldHosts.join(", ")}.`,
+      `These hosts run a version before 2.0, which cannot work together with this one: ${tooOldHosts.join(", ")}.`,
       `Stop the market with ${quoteCommand("down")} on every host. Then start the hosts with this version (docs/operate/upgrade.md).`,
     );
   }

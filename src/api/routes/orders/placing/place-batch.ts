@@ -83,7 +83,7 @@ export function placeBatch(call: Call): void {
       identity,
       orders,
       admitted,
-      actorForCommands(context, http),
+      actorForCommands(http),
       viewContextForCaller(context, http),
     );
     submission.orderNumbers = http.logged?.startOrderList();

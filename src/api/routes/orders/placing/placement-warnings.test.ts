@@ -56,7 +56,7 @@ test("in drawn orders, a tax that names no part gets a warning exactly if it is 
 });
 
 test("every way to place an order warns of such a tax, the log does so once, and later replies do not", async (t) => {
-  const shop = await shopFor(t, { rules: 15 });
+  const shop = await shopFor(t, { replayedRules: 15 });
   await shop.add("Coat", { quantity: 9, priceMinor: 11_900 });
   const line = { name: "Coat", quantity: 1 };
   const adjustments = [

@@ -5,7 +5,6 @@ import { testSeed } from "../../../../../scripts/test-seed.ts";
 import { BazaarClient } from "../../../../client/client.ts";
 import { byDepth } from "../../../../lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../../../lib/random.ts";
-import { safeDefaultsSince } from "../../../../market/versions.ts";
 import { bodyWithLines, shopFor } from "../../../../processes/frontend/test-support/shop.test-support.ts";
 import { TableReads } from "../../../http/exports/table-reads.ts";
 
@@ -160,21 +159,17 @@ test("exports and the list of orders to ship read no purchase of an ordinary ord
   );
 });
 
-for (const [name, options, mayNeedStaff] of [
-  ["the latest", {}, true],
-  ["older", { rules: safeDefaultsSince - 1 }, undefined],
-] as const)
-  test(`under ${name} rules, the report ${mayNeedStaff ? "lets" : "does not let"} replicas skip purchases that need no staff`, async (t) => {
-    const { world, buy, state, reported } = await openShop(t, options);
-    await buy({ Cup: 1 });
-    await state(0, "unpaid");
-    const { mock } = t.mock.method(world.market, "rows");
-    assert.deepEqual(await reported(), [2_560, 2_560, 0]);
-    assert.deepEqual(
-      mock.calls.flatMap(({ arguments: [query] }) => (query.kind === "orders" ? [query.mayNeedStaff] : [])),
-      [mayNeedStaff],
-    );
-  });
+test("the report lets replicas skip purchases that need no staff", async (t) => {
+  const { world, buy, state, reported } = await openShop(t);
+  await buy({ Cup: 1 });
+  await state(0, "unpaid");
+  const { mock } = t.mock.method(world.market, "rows");
+  assert.deepEqual(await reported(), [2_560, 2_560, 0]);
+  assert.deepEqual(
+    mock.calls.flatMap(({ arguments: [query] }) => (query.kind === "orders" ? [query.mayNeedStaff] : [])),
+    [true],
+  );
+});
 
 test("a report whose search for unpaid orders is late gives no partial sum", async (t) => {
   const { ok, refused, buy, state } = await openShop(t);

@@ -138,7 +138,7 @@ test("a free line is in the breakdown of its own return, not in that of the last
 });
 
 test("after a return's refund and a mistyped correction are reversed, the next refund is still for the returned units", async (t) => {
-  const { refund, takeBack, reverse } = await shopWithOrder(t, bookAndPen, { rules: 15 });
+  const { refund, takeBack, reverse } = await shopWithOrder(t, bookAndPen, { replayedRules: 15 });
   await takeBack(oneUnitOf(1));
   await reverse(1);
   await refund(4500);
@@ -173,7 +173,11 @@ test("the command in the upgrade guide lists the orders that older rules overpai
   for (let number = 1; number <= 5; number++) await ok("POST /orders", bookAndPen);
   for (const number of [0, 1, 2, 3]) await refund(2000 + number, { line: 0 }, number);
   for (const number of [0, 2, 3]) await takeBack(oneUnitOf(0), {}, number);
-  await ok("POST /orders/1/exchange", { return: oneUnitOf(0), ...bodyWithLines({ Pen: 1 }) });
+  await ok("POST /orders/1/exchange", {
+    return: oneUnitOf(0),
+    ...bodyWithLines({ Pen: 1 }),
+    adjustments: [],
+  });
   await ok("POST /orders/2/cancel");
   await reverse(2, 3);
   await takeBack(oneUnitOf(0), { refundMinor: 10_500 }, 4);

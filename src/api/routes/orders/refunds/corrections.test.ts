@@ -21,7 +21,7 @@ const prices = { Cup: 1299, Box: 2777, Gift: 500 } as const;
  * The last rules under which a reference alone marks a refund as paid elsewhere, and a smaller refund ends a reversed
  * one's debt. Such refunds stay in the data.
  */
-const inferringRules = { rules: 15 };
+const inferringRules = { replayedRules: 15 };
 
 /** Opens a shop, and returns the function that places an order in it. */
 async function openShop(t: TestContext, options = {}) {

@@ -1,10 +1,8 @@
 /** The HTTP route that exchanges units of an order for other goods. */
 
 import { parseHash } from "../../../../lib/hash128.ts";
-import { safeDefaultsSince } from "../../../../market/versions.ts";
 import { featureApi } from "../../../http/feature-api.ts";
 import { allowOperators } from "../../../http/request/caller.ts";
-import { hasRulesVersion } from "../../../http/request/has-rules.ts";
 import { rejectRequest } from "../../../http/request/http-context.ts";
 import { route } from "../../../http/route.ts";
 import { flag, integerIn, text } from "../../../http/schemas/fields.ts";
@@ -124,8 +122,7 @@ export const api = featureApi({
       handle(call) {
         const request = withAdmission(call.context, call.body.request);
         if ("status" in request) return rejectRequest(call.http, request);
-        const adjustmentsOmitted =
-          !call.body.hasAdjustments && hasRulesVersion(call.context.replicas.rules, safeDefaultsSince);
+        const adjustmentsOmitted = !call.body.hasAdjustments;
         return submitOrDryRun(call, {
           kind: "exchange",
           order: call.parameter,

@@ -36,21 +36,11 @@ test("one included VAT amount is in the postage too, so it has a taxable amount,
   assert.equal(await returnedVat(shop, 0), 1900);
 });
 
-test("an order of 1.0 keeps its reading of an included tax, and the new words wait for the upgrade", async (t) => {
-  const shop = await shopFor(t, { rules: 15 });
+test("an order of 1.0 keeps its reading of an included tax", async (t) => {
+  const shop = await shopFor(t, { replayedRules: 15 });
   await shop.add("Coat", { quantity: 9, priceMinor: 11_900 });
   await shop.ok("POST /orders", coatWithPostage());
-  const { id } = await shop.ok("POST /holds", { name: "Coat", quantity: 1 });
   const order = coatWithPostage("order");
-  const { adjustments, ...line } = order;
-  for (const [request, body] of [
-    ["POST /orders", order],
-    ["POST /orders/batch", { orders: [line, order] }],
-    [`POST /holds/${id}/confirm`, { adjustments }],
-    [`POST /holds/${id}/confirm`, { adjustments, ifExpired: "retake" }],
-    ["POST /orders/0/exchange", { return: [{ line: 0, quantity: 1 }], lines: [line], adjustments }],
-  ] as const)
-    await shop.refused("unavailable", request, body);
   await shop.upgrade();
   assert.equal(await returnedVat(shop, 0), 1995);
   assert.equal(await returnedVat(shop, (await shop.ok("POST /orders", order)).number), 1900);

@@ -3,11 +3,9 @@
 import { itemId } from "../../../../lib/units.ts";
 import type { OrderHistory } from "../../../../market/tables/rows.ts";
 import { requestLimits } from "../../../../market/values/request-limits.ts";
-import { safeDefaultsSince } from "../../../../market/versions.ts";
 import { TableReads } from "../../../http/exports/table-reads.ts";
 import { featureApi } from "../../../http/feature-api.ts";
 import { failureResponder } from "../../../http/handler-failure.ts";
-import { hasRulesVersion } from "../../../http/request/has-rules.ts";
 import { describeValue, problem } from "../../../http/request/problem.ts";
 import { type AnyCall, route, submit } from "../../../http/route.ts";
 import { anyText, integerIn, text } from "../../../http/schemas/fields.ts";
@@ -109,11 +107,7 @@ export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view 
       handle(call) {
         const { note, ...shipped } = call.body;
         const command = { kind: "fulfill", order: call.parameter, ...shipped } as const;
-        if (
-          shipped.location !== undefined ||
-          !hasRulesVersion(call.context.replicas.rules, safeDefaultsSince)
-        )
-          return send(call, command, note);
+        if (shipped.location !== undefined) return send(call, command, note);
         void TableReads.open(call.context)
           .then((reads) => readOrdersAhead(reads, command))
           .then((ahead) => send(call, { ...command, ...ahead }, note))

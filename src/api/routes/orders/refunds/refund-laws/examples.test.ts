@@ -131,7 +131,7 @@ test("a marked refund takes from the line that it names, whose debt is at most w
 
 test("only a reversed refund with a debt of its own can be settled, by default with that debt", async (t) => {
   // Later rules refuse the installment, which has a reference and no `paidElsewhere`.
-  const { ok, refused, reverse } = await shopWithWineAndOil(t, { rules: 15 });
+  const { ok, refused, reverse } = await shopWithWineAndOil(t, { replayedRules: 15 });
   await ok(takeBack, { lines: oil });
   await reverse(1);
   await ok(refund, { refundMinor: 1070 });
