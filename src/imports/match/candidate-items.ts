@@ -27,8 +27,8 @@ export interface MarketLookup {
   sources(keys: Keys<"ids" | "handles" | "products">): Promise<FoundSource[]>;
   /** Returns the sources of the items with these variant digests, and of *all* variants of each named product. */
   sourcesWithAllVariants(keys: Keys<"variants" | "products">): Promise<FoundSource[]>;
-  /** Yields what has happened after a log position, oldest first: to all items, or else to the stock of one. */
-  itemEvents(after: number, item?: ItemRow): AsyncIterable<ItemEvent>;
+  /** Yields what has happened to items after a log position, oldest first. */
+  itemEvents(after: number): AsyncIterable<ItemEvent>;
 }
 
 /** The units on hand at the location `movedAt` have changed. Without `movedAt`, the item was added or edited. */

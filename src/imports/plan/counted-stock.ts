@@ -11,7 +11,6 @@ import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
 import { askForLocation } from "../findings/remedies.ts";
 import type { ItemFileRow, RowStock } from "../interpret/columns/item-row.ts";
 import { isCountSheet } from "../interpret/columns/quantity-meaning.ts";
-import type { MarketLookup } from "../match/candidate-items.ts";
 import type { PlannedDeltas, StockDelta } from "./item-change.ts";
 import type { PlanContext } from "./plan-context.ts";
 import { describeStock } from "./stock-limits.ts";
@@ -59,22 +58,6 @@ export function countedDeltas(
   return deltas;
 }
 
-/** Looks up the history of a counted item, unless its row alone shows whether units have moved since the export. */
-export async function lookUpMovements(
-  row: ItemFileRow,
-  item: ItemRow,
-  market: MarketLookup,
-  { lastMovements }: PlanContext,
-): Promise<void> {
-  for (const { location, atExport } of row.stocks ?? []) {
-    const now = onHand(stockAt(item, location));
-    const { position, onHand: before = now } = atExport ?? {};
-    if (typeof position !== "number" || item.changed <= position || before !== now) continue;
-    for await (const event of market.itemEvents(position, item))
-      if (event.movedAt === location) lastMovements.set(`${item.id} ${location}`, event.position);
-  }
-}
-
 const movedWarning = finding.skippedRow`The count is skipped, because the stock has moved since the export.`;
 const movedLabels = {
   skip: "Leave these rows out: I will count them again",
@@ -82,13 +65,13 @@ const movedLabels = {
 };
 
 /** A count from before units left or arrived would undo that movement, also if several movements cancel out. */
-function isCurrent(count: Count, item: ItemRow, { questions, file, lastMovements }: PlanContext): boolean {
+function isCurrent(count: Count, item: ItemRow, { questions, file, movements }: PlanContext): boolean {
   const { line, location, quantity, atExport } = count;
   const stock = stockAt(item, location);
   const now = onHand(stock);
   if (atExport === undefined || quantity === now) return true;
   const before = atExport.onHand ?? now;
-  const movedAt = lastMovements.get(`${item.id} ${location}`);
+  const movedAt = movements.lastSince(atExport.position, item, location);
   if (before === now && movedAt === undefined && atExport.position !== "unknown") return true;
   const row = { line, name: item.name, state: [item.id, now, stock.supplied, movedAt] };
   const answer = questions.ask("moved", row, movedLabels, () => {

@@ -24,11 +24,12 @@ import { createRowMatcher } from "../match/row-matcher.ts";
 import { unreadSheetWarnings } from "../read/found-table.ts";
 import { ChangePreview } from "./change-preview.ts";
 import { createChangeWriter } from "./change-writer.ts";
-import { isOwnCountSheet, lookUpMovements } from "./counted-stock.ts";
+import { isOwnCountSheet } from "./counted-stock.ts";
 import type { ItemChange } from "./item-change.ts";
 import { keepsStock, planEdit, unknownItemProblem } from "./item-comparison.ts";
 import { saleDatesProblem } from "./item-terms.ts";
 import type { PlanContext, PlanOptions } from "./plan-context.ts";
+import { RecentMovements } from "./recent-movements.ts";
 import { warnOfSaleChanges } from "./sale-warnings.ts";
 import { SeenChanges } from "./seen-changes.ts";
 import { createStockTally, hasCount } from "./stock-tally.ts";
@@ -66,7 +67,7 @@ export async function planChanges(
     questions,
     findings,
     possibleLocations: new Set(),
-    lastMovements: new Map(),
+    movements: new RecentMovements(),
   };
   const totals = { added: 0, changed: 0, unchanged: 0, skipped: 0, keptStocks: 0 };
   const skippedUnknown: ImportPlan["skippedUnknown"] = { count: 0, rows: [] };
@@ -140,7 +141,7 @@ export async function planChanges(
       const match = matcher.match(row, candidates);
       const item = typeof match === "object" && "item" in match && match.item;
       if (item && row.stocks?.some(({ atExport }) => atExport))
-        await lookUpMovements(row, item, lookup, context);
+        await context.movements.readFor(row, item, lookup);
       record(planRow(row, match, candidates), row.line);
     }
     await writer.flush();

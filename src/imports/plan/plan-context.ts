@@ -6,6 +6,7 @@ import type { ItemFile } from "../interpret/item-file.ts";
 import type { ItemFileOptions } from "../interpret/table-header.ts";
 import type { ImportLocations } from "../match/import-locations.ts";
 import type { DeliveryNote } from "./delivery-note.ts";
+import type { RecentMovements } from "./recent-movements.ts";
 
 export interface PlanOptions extends Pick<ItemFileOptions, "job" | "decimals" | "location" | "skipUnknown"> {
   /** The id that marks this market's own exports. */
@@ -25,6 +26,5 @@ export interface PlanContext extends PlanOptions {
   readonly findings: FindingList;
   /** The locations that stock any item whose count names no location. */
   readonly possibleLocations: Set<string>;
-  /** By item id and location, the log position at which units last moved, if that was after the count sheet's export. */
-  readonly lastMovements: Map<string, number>;
+  readonly movements: RecentMovements;
 }

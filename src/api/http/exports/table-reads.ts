@@ -32,7 +32,7 @@ export type OrderSelection = Omit<Extract<ListQuery, { kind: "orders" }>, "kind"
 
 export type ChangeSelection = Pick<
   Extract<ListQuery, { kind: "changes" }>,
-  "customer" | "item" | "key" | "order" | "subjects"
+  "customer" | "key" | "order" | "subjects"
 >;
 
 export const isInPeriod = ({ since = 0, until = Number.POSITIVE_INFINITY }: Period, at: number): boolean =>

@@ -40,9 +40,6 @@ test("a count that is typed into an export does not silently keep held or delive
     /80 units where the file has 77/,
   );
   await importSuccessfully(world, "name,received\nBag,12", "?delivery=A");
-    assert.match(
-      await importErrorMessage(world, file, setStockQuery),
-      /86 units where the file has 74/,
-    );
+  assert.match(await importErrorMessage(world, file, setStockQuery), /86 units where the file has 74/);
   assert.equal(await importWarnings(world, file), "");
 });

@@ -10,7 +10,6 @@ import { itemsTable } from "../../../market/tables/rows.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { type TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
-import { exportLimits } from "../../http/request/limits.ts";
 
 /** The results may be stale when the import is submitted. That is safe, because the market detects changed values. */
 export function createMarketLookup(reads: TableReads): MarketLookup {
@@ -42,23 +41,14 @@ export function createMarketLookup(reads: TableReads): MarketLookup {
     items: (keys) => lookUp("matching", keys, itemsTable.row),
     sources: (keys) => lookUp("item-sources", keys, foundSource),
     sourcesWithAllVariants: (keys) => lookUp("item-relatives", keys, foundSource),
-    async *itemEvents(start, item) {
-      for (let after: number | undefined = start; after !== undefined;) {
-        const page = await reads.readSelectedChanges(
-          { ...(item && { item: item.name }) },
-          after,
-          exportLimits.rowsPerPage,
-        );
-        for (const { position, changes } of page.rows)
-          for (const event of changes.flatMap(eventsOf))
-            if (event.id === (item?.id ?? event.id)) yield { ...event, position };
-        after = page.next;
-      }
+    async *itemEvents(after) {
+      for await (const { rows } of reads.changePages({}, after))
+        for (const { position, changes } of rows) yield* changes.flatMap((one) => eventsOf(one, position));
     },
   };
 }
 
-function eventsOf(change: JournalChange): Omit<ItemEvent, "position">[] {
+function eventsOf(change: JournalChange, position: number): ItemEvent[] {
   const moved = schema.movements(change).flatMap((movement) => {
     const {
       id,
@@ -69,8 +59,8 @@ function eventsOf(change: JournalChange): Omit<ItemEvent, "position">[] {
       committed = 0,
       displaced = 0,
     } = movement;
-    return quantity + held + aside + committed + displaced === 0 ? [] : { id, movedAt: location };
+    return quantity + held + aside + committed + displaced === 0 ? [] : { id, position, movedAt: location };
   });
   const isEdit = change.kind === "item-added" || change.kind === "item-changed";
-  return isEdit ? [{ id: change.item.id }, ...moved] : moved;
+  return isEdit ? [{ id: change.item.id, position }, ...moved] : moved;
 }

@@ -84,7 +84,7 @@ export interface RowStock {
 }
 
 /** What Bazaar's count sheet records of its export, unless staff have deleted it: the units, and the log's position. */
-interface ExportRecord {
+export interface ExportRecord {
   readonly onHand: number | undefined;
   readonly position: number | "unknown" | undefined;
 }
