@@ -96,8 +96,9 @@ async function openShop(t: TestContext) {
     const { processes } = await folder.json<ClusterStatus>("status");
     return [...new Set(processes.filter(({ role }) => role === "order").map((row) => row.rules))];
   };
-  let program = startManualProgram(t, release, folder.url, key, standIn);
-  let position: string | undefined;
+  // The program has run before, so it pays the refunds that are recorded while it starts.
+  let position: string | undefined = "0";
+  let program = startManualProgram(t, release, folder.url, key, standIn, position);
   await market().addItem({ name: "Mug", priceMinor, quantity: stock });
 
   const shop = {

@@ -46,10 +46,11 @@ async function upgradeUnderLoad(
   folder: ShopFolder,
   options: MarketOptions,
   settings: object,
+  firstOptions: MarketOptions = {},
 ): Promise<void> {
   const entry = fileURLToPath(`${release}bin/bazaar.mjs`);
   const started = { ...options, directory: folder.directory, catalogs: 1, environment };
-  const market = await startMarket(t, { ...started, entry }, { awaitsLeader: false });
+  const market = await startMarket(t, { ...started, ...firstOptions, entry }, { awaitsLeader: false });
   const load = await UpgradeLoad.start(t, release, market.url);
   assert.partialDeepStrictEqual(load.settings, settings);
   await load.untilMoreIsPaidOut();
@@ -97,14 +98,23 @@ test("a shop that `init` of 2.0 made is upgraded under load, and no order or ref
 });
 
 const definition = { name: "shop", resource: "stocks", sides: ["buy"], items: [] };
+/** The market is created with these options, and later started without them. */
+const opening = {
+  definition: { ...definition, itemDefaults: { requiresShipping: false } },
+  words: ["--access", "open"],
+};
 /** A new market would differ in both. */
 const openSettings = { access: { kind: "open" }, itemDefaults: { requiresShipping: false } };
 
 test("an open market of 2.0 keeps its settings", needsRelease("2.0"), async (t) => {
   const [release, folder] = installOldRelease(t);
-  if (isFullDepth) return await upgradeUnderLoad(t, release, folder, { definition }, openSettings);
+  if (isFullDepth) return await upgradeUnderLoad(t, release, folder, { definition }, openSettings, opening);
   const options = { definition, standalone: true, environment };
-  const market = await startMarket(t, { ...options, entry: fileURLToPath(`${release}bin/bazaar.mjs`) });
+  const market = await startMarket(t, {
+    ...options,
+    ...opening,
+    entry: fileURLToPath(`${release}bin/bazaar.mjs`),
+  });
   await market.stop();
   await market.up(options);
   await eventually("the new rules", async () => (await adoptedRules(market))[0] === latestRules);

@@ -93,7 +93,8 @@ export class UpgradeLoad {
     // Nothing here receives callbacks, so the mock never sends one.
     stripe.callbackDelay = new Promise(() => {});
     registerCleanup(t, () => stripe.close());
-    const payouts = startManualProgram(t, release, url, await addKey("payouts"), stripe);
+    // The program has run before, so it pays the refunds that are recorded while it starts.
+    const payouts = startManualProgram(t, release, url, await addKey("payouts"), stripe, "0");
     registerCleanup(t, payouts.stop);
     const programs = { visitor: connect(), shop: connect(await addKey("web")), operator, stripe, payouts };
     const load = new UpgradeLoad(programs, await readSettings(operator));
