@@ -124,8 +124,11 @@ export const purchaseCases: Cases = {
     assert.equal(await a.refused(/as order (\d+)/), `${number}`);
   },
   "hold-changed": async (a) => {
-    await a.refused(/read the hold, and send its version/, { version: 9 });
-    await a.retry({ version: (await a.ok("GET /holds/:id")).version });
+    const isRelease = a.route.endsWith("/release");
+    const { id, version } = await (isRelease ? a.ok("POST /holds", a.units(2)) : a.ok("GET /holds/:id"));
+    const selection = isRelease && { ids: [id] };
+    await a.refused(/read the hold, and send its version/, { ...selection, version: 9 });
+    await a.retry({ ...selection, version });
   },
   "hold-too-long": corrected(
     (a) => ({ expiresIn: 7_200, ...(a.route.startsWith("PATCH") && { lines: undefined }) }),

@@ -89,6 +89,8 @@ export const matchingCases: Cases = {
     outcomes: {
       "answer=name=same": { Mug: { price: 6 }, Bowl: { price: 3 } },
       "answer=name=skip": {},
+      "column=name=": { Mug: { price: 6 }, Bowl: { price: 3 } },
+      "answer=name=each then column=name=": { Mug: { price: 6 }, Bowl: { price: 3 } },
       "answer=name=each then answer=name-2=same and answer=name-3=skip": { Mug: { price: 6 } },
       "answer=name=each then answer=name-2=skip and answer=name-3=same": { Bowl: { price: 3 } },
     },
@@ -100,6 +102,7 @@ export const matchingCases: Cases = {
     outcomes: {
       "answer=name=same": { Mug: { stock: 12 }, Bowl: { stock: 23 } },
       "answer=name=skip": { Bowl: { stock: 23 } },
+      "column=name=": { Mug: { stock: 12 }, Bowl: { stock: 23 } },
     },
   },
   "a new item without a price, beside one with a price": {

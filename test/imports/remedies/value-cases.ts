@@ -77,6 +77,7 @@ export const valueCases: Cases = {
     outcomes: {
       "column=sku=Product ID then answer=name=same": { Mug: { price: 6 } },
       "column=sku=Product ID then answer=name=skip": {},
+      "column=sku=Product ID then column=name=": { Mug: { price: 6 } },
       "column=sku=": { Jug: { price: 6 } },
     },
   },

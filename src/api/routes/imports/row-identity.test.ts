@@ -17,6 +17,7 @@ import {
   importErrorMessage,
   importSuccessfully,
   setStockQuery,
+  withAnswer,
 } from "./import.test-support.ts";
 import { type FileFormat, fileFormats, renderShopFile, type Variant } from "./shop-files.test-support.ts";
 
@@ -94,7 +95,18 @@ async function runImportSteps(
       for (const variant of shop.filter(({ sku }) => sku === ""))
         variant.title = variant.title.replace("Kettle", "Kettel");
     }
-    const answer = await send();
+    let answer = await send();
+    // Without an id, only the shop can tell a corrected title from a reused sku.
+    if (/but the row calls it "Kettle/.test(answer)) {
+      assert.deepEqual(await items(), before);
+      const query = await withAnswer(
+        world,
+        renderShopFile(format, rows),
+        `${setStockQuery}&answer=ids=same`,
+        "name=same",
+      );
+      answer = await importErrorMessage(world, renderShopFile(format, rows), query);
+    }
     assert.equal(answer, "none", renderShopFile(format, rows));
     const after = await items();
     assert.deepEqual(
