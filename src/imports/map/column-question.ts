@@ -103,5 +103,5 @@ export function columnQuestion({ header }: FoundTable<Headings>, facts: ColumnTa
   ];
   const words = { ...sentences.reduce((all, one) => phrase`${all}${one}`), facts: { ...facts } };
   const question = finding.whichColumns`Say what the columns are.${words}`;
-  return question.at(header.line).withHeadingsToChoose(header.headings);
+  return question.at(header.line || undefined).withHeadingsToChoose(header.headings);
 }

@@ -31,10 +31,12 @@ export interface MarketLookup {
   itemEvents(after: number): AsyncIterable<ItemEvent>;
 }
 
-/** The units on hand at the location `movedAt` have changed. Without `movedAt`, the item was added or edited. */
 export interface ItemEvent {
   readonly id: number;
   readonly position: number;
+  /** Whether the item was added or edited, as by an import. */
+  readonly isEdit: boolean;
+  /** The location whose units on hand have changed, if any. */
   readonly movedAt?: string;
 }
 

@@ -47,7 +47,9 @@ export function countedDeltas(
   if (waitsForLocation(item, counts, context)) return undefined;
   const deltas = uncountedDeltas(item, counts, context);
   if (deltas instanceof Finding) return deltas;
-  for (const count of counts.filter((one) => isCurrent(one, item, context))) {
+  const current = counts.filter((one) => isCurrent(one, item, context));
+  if (current.length === 0 && counts.length > 0) return undefined;
+  for (const count of current) {
     const delta = deltaToReach(count, item, context);
     if (delta instanceof Finding) return delta;
     deltas.push({ location: count.location, delta });
@@ -58,14 +60,13 @@ export function countedDeltas(
   return deltas;
 }
 
-const movedWarning = finding.skippedRow`The count is skipped, because the stock has moved since the export.`;
 const movedLabels = {
   skip: "Leave these rows out: I will count them again",
   counted: "I counted them after they had moved",
 };
 
 /** A count from before units left or arrived would undo that movement, also if several movements cancel out. */
-function isCurrent(count: Count, item: ItemRow, { questions, file, movements }: PlanContext): boolean {
+function isCurrent(count: Count, item: ItemRow, { questions, skip, movements }: PlanContext): boolean {
   const { line, location, quantity, atExport } = count;
   const stock = stockAt(item, location);
   const now = onHand(stock);
@@ -82,7 +83,7 @@ function isCurrent(count: Count, item: ItemRow, { questions, file, movements }: 
       ? finding.movedStock`The sheet is from another market, or from before a restore, so units of ${subject} may have moved since. Was it counted after its last movement?`
       : finding.movedStock`Units of ${subject} have left or arrived since the sheet was exported, and ${{ now }} are on hand now. Was it counted after those changes?`;
   });
-  if (answer === "skip") file.rowWarnings.add(line, movedWarning);
+  if (answer === "skip") skip(count, "its stock has moved since the export");
   return answer === "counted";
 }
 

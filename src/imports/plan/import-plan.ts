@@ -68,6 +68,7 @@ export async function planChanges(
     findings,
     possibleLocations: new Set(),
     movements: new RecentMovements(),
+    skip,
   };
   const totals = { added: 0, changed: 0, unchanged: 0, skipped: 0, keptStocks: 0 };
   const skippedUnknown: ImportPlan["skippedUnknown"] = { count: 0, rows: [] };
@@ -108,7 +109,8 @@ export async function planChanges(
       else {
         delivery?.addListedRow(row);
         // A row with an unreadable cell may only seem to have no units.
-        if (tally?.needsItem(row) === false && !row.unreadableCell) skip(row, "it has no units");
+        if (tally?.needsItem(row) === false && !row.unreadableCell)
+          skip(row, delivery ? "it has no units" : "it has no count");
         // A delivery whose name the market knows is not matched, because its items may have been renamed since.
         else if (!delivery?.earlier) batch.push(row);
       }
@@ -222,7 +224,7 @@ export async function planChanges(
     warnOfSaleChanges(outcome, context);
   }
 
-  function skip({ line }: ItemFileRow, reason: string): undefined {
+  function skip({ line }: { readonly line: number }, reason: string): undefined {
     file.rowWarnings.add(line, finding.skippedRow`The row is skipped, because ${reason}.`);
     totals.skipped++;
   }

@@ -69,6 +69,7 @@ function findItemAndCompare(
       locations: new ImportLocations(),
       questions: new RowQuestions(new Map()),
       movements: new RecentMovements(),
+      skip: () => {},
       findings: new FindingList(),
       possibleLocations: new Set(),
     })

@@ -27,4 +27,6 @@ export interface PlanContext extends PlanOptions {
   /** The locations that stock any item whose count names no location. */
   readonly possibleLocations: Set<string>;
   readonly movements: RecentMovements;
+  /** Counts the row as skipped. `reason` completes "The row is skipped, because …". */
+  skip(row: { readonly line: number }, reason: string): void;
 }

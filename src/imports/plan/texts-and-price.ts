@@ -82,7 +82,7 @@ export function otherNameFinding(row: ItemFileRow, item: ItemRow, file: ItemFile
   const isDetected = !file.table.header.mapping.named.byField.has("sku");
   return isDetected && /product ?id/.test(normalizeHeading(file.columns.get("sku") ?? ""))
     ? finding.skuConflict`The id ${mismatch} If the id column contains your skus, confirm that with ${columnRemedy("sku")}. Otherwise add ${columnRemedy("sku", "")} to match items by name.`
-    : finding.uncertainMatch`The sku ${mismatch} Is the row about that item? If the file has names of its own, match by sku alone with ${columnRemedy("name", "")}.`;
+    : finding.uncertainMatch`The sku ${mismatch} Is the row about that item? If not, give it the sku of its own item. If all skus are right, match by sku alone with ${columnRemedy("name", "")}.`;
 }
 
 /** Returns the new price in minor units, such as cents, or undefined if the price stays. */

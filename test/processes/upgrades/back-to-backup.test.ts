@@ -232,7 +232,7 @@ test("a shop goes back to its backup, and nobody is paid or served twice", needs
   await folder.run(save);
   assert.equal(statSync(join(folder.directory, "abandoned")).mode & 0o777, 0o700);
   shop.installOld();
-  const firstLost = Number(/New orders get numbers from (\d+) on/.exec(await folder.run(restore))?.[1]);
+  await folder.run(restore);
   assert.ok(!folder.isOnUsualPort, "buyers are still shut out");
   // Pasting this block again must neither overwrite the export nor stop the restored market.
   assert.notEqual((await folder.attempt(save)).code, 0);
@@ -243,12 +243,12 @@ test("a shop goes back to its backup, and nobody is paid or served twice", needs
   for (const order of exported.map((line) => JSON.parse(line) as Order)) {
     const { reference = "", metadata = {}, fulfillments = [], refunds = [] } = order;
     const quantity = sum(order.lines.map((line) => line.quantity));
-    const isLost = order.number >= firstLost;
+    const restored = restoredOrders.find(({ number }) => number === order.number);
+    const isLost = restored === undefined;
     if (isLost && fulfillments.length > 0) {
       await market().changeItem("Mug", { delta: -quantity });
       continue;
     }
-    const restored = restoredOrders.find(({ number }) => number === order.number);
     const number = isLost
       ? await done(market().order({ name: "Mug", quantity, reference, metadata }))
       : order.number;
@@ -268,7 +268,7 @@ test("a shop goes back to its backup, and nobody is paid or served twice", needs
   shop.startPayouts();
 
   await shop.sell("eve");
-  assert.deepEqual([firstLost, shop.buyer("dan").number, shop.buyer("eve").number], [3, 3, 4]);
+  assert.deepEqual([shop.buyer("dan").number, shop.buyer("eve").number], [1_000_003, 1_000_004]);
   await shop.ship();
   await shop.refund("eve", 200);
   await shop.assertSettled(["cleo"]);

@@ -49,6 +49,7 @@ export function createMarketLookup(reads: TableReads): MarketLookup {
 }
 
 function eventsOf(change: JournalChange, position: number): ItemEvent[] {
+  const isEdit = change.kind === "item-added" || change.kind === "item-changed";
   const moved = schema.movements(change).flatMap((movement) => {
     const {
       id,
@@ -59,8 +60,9 @@ function eventsOf(change: JournalChange, position: number): ItemEvent[] {
       committed = 0,
       displaced = 0,
     } = movement;
-    return quantity + held + aside + committed + displaced === 0 ? [] : { id, position, movedAt: location };
+    return quantity + held + aside + committed + displaced === 0
+      ? []
+      : { id, position, isEdit, movedAt: location };
   });
-  const isEdit = change.kind === "item-added" || change.kind === "item-changed";
-  return isEdit ? [{ id: change.item.id, position }, ...moved] : moved;
+  return isEdit ? [{ id: change.item.id, position, isEdit }, ...moved] : moved;
 }

@@ -56,8 +56,7 @@ async function importFile(call: Call<undefined, ImportOptions>, bytes: Uint8Arra
   if (Array.isArray(planned)) return respondProblem(http, fileRefusedHttpError(planned));
   const { findings, parts } = planned.plan;
   const earlierDelivery = planned.delivery?.earlier;
-  // A request that changes nothing overwrites nothing, so a client may repeat one whose reply was lost.
-  if (options.preview !== undefined && findings.problemCount === 0 && !earlierDelivery && parts.length > 0)
+  if (options.preview !== undefined && findings.problemCount === 0 && !earlierDelivery)
     findings.add(await previewProblem(planned, options.preview, replacesStock(jobOf(options))));
   if (!dryRun && findings.problemCount > 0)
     return respondProblem(http, fileRefusedHttpError(findings.problems, findings.problemCount));

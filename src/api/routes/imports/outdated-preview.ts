@@ -15,14 +15,16 @@ export async function previewProblem(
   named: string,
   isCount: boolean,
 ): Promise<Finding | undefined> {
-  const { preview } = planned.plan;
+  const { preview, parts } = planned.plan;
   if (named.startsWith(preview.digest)) return undefined;
   const position = Number.parseInt(named.slice(preview.digest.length), 16);
   const ids = new Set<number>();
   if (position >= 0 && position < planned.position)
-    for await (const { id, movedAt } of planned.lookup.itemEvents(position))
-      if (isCount || movedAt === undefined) ids.add(id);
+    for await (const { id, isEdit } of planned.lookup.itemEvents(position))
+      if (isEdit ? parts.length > 0 : isCount) ids.add(id);
   const rows = [...ids].flatMap((id) => preview.rows.get(id) ?? []).sort((a, b) => a.line - b.line);
+  // If only edits have left nothing to change, the client may be repeating an import whose reply was lost.
+  if (parts.length + rows.length === 0) return undefined;
   const listed = rows
     .slice(0, namedRowsMax)
     .map(({ name, line }) => phrase`${{ name }} in line ${line}`.message);

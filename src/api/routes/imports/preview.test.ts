@@ -73,3 +73,16 @@ test("a preview that no dry run has returned is outdated", async (t) => {
       },
     );
 });
+
+test("a count is refused if a parcel has left since its preview, although the books now have the counted units", async (t) => {
+  const world = await startWorldForTest(t);
+  await importSuccessfully(world, "name,sku,price,quantity,requires shipping\nMug,M,5,7,yes");
+  await world.post("/orders", { lines: [{ name: "Mug", quantity: 1 }] });
+  const { body } = await postImport(world, "sku,counted\nM,6", "?job=count&dryRun=true");
+  assert.equal((await world.post("/orders/0/fulfillments", {})).body.error, undefined);
+  const query = `?job=count&preview=${Reflect.get(body.data, "previewId")}`;
+  assert.match(
+    (await postImport(world, "sku,counted\nM,6", query)).body.error?.message ?? "",
+    /changed: "Mug"/,
+  );
+});

@@ -428,3 +428,14 @@ test("a label that may be a reprint ships no more of a partly shipped order, unt
   await send(table("0,A1,0,1\n0,A2,0,1"));
   assert.equal((await parcels())[0], "A1 A2");
 });
+
+test("under a heading about voiding or refunding a label, only a no lets the parcel leave unasked", async (t) => {
+  const { post, parcels } = await shopWithOrders(t);
+  for (const heading of ["refund_status", "Void Status", "Refund Requested", "Is Return", "Cancellation"])
+    for (const cell of ["submitted", "pending", "Approved", "success", "Completed", "yes", "true"]) {
+      const { data, error } = await post(`order,tracking,${heading}\n0,A1,${cell}`);
+      assert.ok(data?.skipped === 1 || error?.problems[0].code === "unknown-status", `${heading}: ${cell}`);
+    }
+  await post("order,tracking,Void Status,Refunded Amount,Return Address\n1,B1,no,1.00,1 High St");
+  assert.deepEqual(await parcels(), ["", "B1", "", ""]);
+});

@@ -17,6 +17,8 @@ test('a column such as "active" or "Status" can retire and hide an imported item
     ["active", "false", "true"],
     ["Published", "FALSE", "TRUE"],
     ["is_disabled", "1", "0"],
+    ["Not yet released", "yes", "no"],
+    ["Released", "no", "yes"],
     ["Status", "Draft", "active"],
   ])
     assert.deepEqual(

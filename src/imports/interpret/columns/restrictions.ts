@@ -36,7 +36,7 @@ const onSale = or(
 const onSaleOrUnits = or(onSale, "[1-9][\\d.,]*");
 const draft = ["retired", "hidden"] as const;
 const activeHeadings =
-  "active|enabled|visible|published(?:ononlinestore)?|aktiv|sichtbar|veröffentlicht|actif|publié|activo|publicado|attivo|pubblicato";
+  "active|enabled|visible|released|published(?:ononlinestore)?|aktiv|sichtbar|veröffentlicht|actif|publié|activo|publicado|attivo|pubblicato";
 const individualHeadings =
   "soldindividually|nureinzelnverkaufen|vendreindividuellement|vendutosingolarmente|vendidoindividualmente";
 const availabilityHeadings =
@@ -44,7 +44,7 @@ const availabilityHeadings =
 const minimumHeadings =
   /^min.*(?:order|purchase|cart|sale)|^minimalquantity|^moq$|mindestbestell|^qtyincrements/;
 const limitHeadings =
-  /^max.*(?:order|purchase|cart|sale|customer|qty|quantity)|^limit(?!ededition)|(?:order|purchase)limit|restrict|membersonly|minimumage|^preorder(?:enabled)?$|(?:release|launch|available)date|dateavailable/;
+  /^max.*(?:order|purchase|cart|sale|customer|qty|quantity)|^limit(?!ededition)|(?:order|purchase)limit|restrict|membersonly|minimumage|^preorder(?:enabled)?$|embargo|(?:release|launch|available|onsale)date|dateavailable/;
 
 /** The first rule whose heading matches applies. */
 const rules: readonly (readonly [heading: RegExp, free: RegExp, restricts?: RegExp, sets?: Fields])[] = [
@@ -52,7 +52,7 @@ const rules: readonly (readonly [heading: RegExp, free: RegExp, restricts?: RegE
   [named("(?:available)?forsale|availablefororder|sellable|allowpurchases"), onSale, offSale, ["retired"]],
   [named("isretired|discontinued|notforsale|gesperrt"), saysNoPattern, saysYesPattern, ["retired"]],
   [named("hidden|hide"), saysNoPattern, saysYesPattern, ["hidden"]],
-  [named(`${offSaleWords}|inaktiv`), saysNoPattern, saysYesPattern, draft],
+  [named(`${offSaleWords}|inaktiv|unreleased|not(?:yet)?released`), saysNoPattern, saysYesPattern, draft],
   [named("(?:post)?status|statut"), onSale, new RegExp(`^(?:${offSaleWords}|pending|hidden)$`, "i"), draft],
   [named(individualHeadings), saysNoPattern, saysYesPattern, ["maxPerOrder"]],
   // An item that is kept off the web may still be sold at the till. The value `hidden` only keeps it out of lists.

@@ -76,21 +76,18 @@ const statusRules = [
       "i",
     ),
   },
-  // Under `Refund status` or `Delivery status`, `rejected` and `failed` describe the refund or the delivery, and the
-  // parcel has still left. So `stops` has fewer words than `voidWords`. Only a cell that starts with `partial` raises a
-  // question.
+  // A delivery that has failed or was rejected has still left.
   {
-    heading: /^(?:refund|delivery)status$/,
+    heading: /^deliverystatus$/,
     harmless: /^(?!partial)/i,
     stops: wholeCellPattern("refunded|void|voided|cancell?ed"),
   },
-  // A column such as `Voided` or `Cancelled at` stops a parcel with a yes, one of the `voidWords`, or a date.
+  // Under a heading such as `Voided`, `Cancelled at` or `Refund status`, even `success` may mean that no parcel leaves.
   {
-    heading: new RegExp(
-      `^(?:order|shipment|label)?(?:is)?(?:${voidWords}|returnlabel)(?:flag|indicator|date|at|on)?$`,
-    ),
-    harmless: saysNoPattern,
-    stops: new RegExp(`${saysYesPattern.source}|^(?:${voidWords})$|^\\d+[-./]\\d+[-./]\\d`, "i"),
+    heading:
+      /^(?!.*(?:amount|total|fee|cost|price)).*(?:void|cancel|refund|storn|annul)|^(?:order|shipment|label)?(?:is)?(?:deleted|failed|rejected|return(?:label)?)(?:flag|date|at|on)?$/,
+    harmless: new RegExp(`${saysNoPattern.source}|^(?:none|rejected|denied|not[ _]applicable)$`, "i"),
+    stops: new RegExp(`${saysYesPattern.source}|^(?!rejected)(?:${voidWords})$|^\\d+[-./]\\d+[-./]\\d`, "i"),
   },
   // Under `Shipped`, a cell with a digit is a date or a number of units.
   {
