@@ -98,7 +98,7 @@ async function decideOrderChange(
 const ignoredId: RequestId = { kind: "key", key: [0, 0, 0, 0] };
 
 async function decideSale({ context, http }: DryRunCall, sale: Sale): Promise<Decided> {
-  const by = actorForCommands(context, http);
+  const by = actorForCommands(http);
   const query = { kind: "dry-sale", command: { ...sale, id: ignoredId, ...(by && { by }) } } as const;
   const opened = await TableReads.open(context);
   const { reply, states } = present(readRows((await opened.query(query)).rows, drySaleRow)[0], "a dry run");
