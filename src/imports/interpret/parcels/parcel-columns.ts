@@ -83,9 +83,10 @@ const statusRules = [
     stops: wholeCellPattern("refunded|void|voided|cancell?ed"),
   },
   // Under a heading such as `Voided`, `Cancelled at` or `Refund status`, even `success` may mean that no parcel leaves.
+  // Bazaar's own export has `fully_refunded`, which the order knows better.
   {
     heading:
-      /^(?!.*(?:amount|total|fee|cost|price)).*(?:void|cancel|refund|storn|annul)|^(?:order|shipment|label)?(?:is)?(?:deleted|failed|rejected|return(?:label)?)(?:flag|date|at|on)?$/,
+      /^(?!fullyrefunded$|.*(?:amount|total|fee|cost|price)).*(?:void|cancel|refund|storn|annul)|^(?:order|shipment|label)?(?:is)?(?:deleted|failed|rejected|return(?:label)?)(?:flag|date|at|on)?$/,
     harmless: new RegExp(`${saysNoPattern.source}|^(?:none|rejected|denied|not[ _]applicable)$`, "i"),
     stops: new RegExp(`${saysYesPattern.source}|^(?!rejected)(?:${voidWords})$|^\\d+[-./]\\d+[-./]\\d`, "i"),
   },

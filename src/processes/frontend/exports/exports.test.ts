@@ -46,7 +46,8 @@ test("importing an edited item export applies only the edits", async () => {
   );
   assert.equal((await importText(edited)).changed, 1);
   await assert.rejects(importText(edited), /Was that this edit/);
-  assert.equal((await importText(edited, "&answer=applied%3Dyes")).changed, 0);
+  const [answer] = /applied@\w+=yes/.exec(JSON.stringify(await importText(edited, "&dryRun=true"))) ?? [];
+  assert.equal((await importText(edited, `&answer=${answer}`)).changed, 0);
   const { quantity, price } = (await world.get("/stocks/FishCo")).body.data;
   assert.deepEqual([quantity, price], [before + 5, 20]);
 });
