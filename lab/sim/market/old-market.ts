@@ -2,7 +2,7 @@
  * A market whose rules are older than any that are served, opened while one replica is dead. It must adopt newer rules
  * without that replica, and serve nothing before.
  */
-import { oldestServedRules } from "../../../src/market/versions.ts";
+import { oldestServedRules, surrendersSince } from "../../../src/market/versions.ts";
 import { serviceFrames } from "../../../src/protocol/service.ts";
 import { foundingRulesByMachine } from "../modules/known-rules.ts";
 import { watchFrames } from "../modules/net.ts";
@@ -21,7 +21,7 @@ export async function openOldMarket(
   until: (what: string, condition: () => boolean) => Promise<void>,
 ): Promise<void> {
   const { replicas, frontends, schedule, coverage } = cluster;
-  for (const { machine } of replicas) foundingRulesByMachine.set(machine, oldestServedRules - 1);
+  for (const { machine } of replicas) foundingRulesByMachine.set(machine, surrendersSince - 1);
   watchFrames((from, to, kind) => {
     if (!forbiddenFrameKinds.includes(kind)) return;
     const rules = cluster.replicaAt(from)?.process.running?.status().rules ?? oldestServedRules;

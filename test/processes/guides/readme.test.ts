@@ -44,7 +44,7 @@ async function runPublishedSystems(terminal: Terminal): Promise<void> {
   const section = readmeBetween("## Four published systems", "## See it survive");
   const commands = inlineCommands(section.match(/^\|.*/gm)?.join() ?? "");
   const [kill = "", orderAgain = ""] = commandBlocks(section).flat();
-  const [tier = "", demo] = inlineCommands(section).slice(-2);
+  const [tier = "", demo] = inlineCommands(section).filter((line) => /bazaar (tier|demo) /.test(line));
   assert.equal(commands.length, 12, "the README's commands are others: adapt this test to them");
   const runUntil = async (line: string, ready: RegExp, use?: () => Promise<void>): Promise<void> => {
     const { child, said } = terminal.spawnCommand(line);
