@@ -34,40 +34,24 @@ export type AddRowWarning = (warning: Finding) => void;
 
 const listedLinesMax = 10;
 
-/** The lines that share a finding. It keeps only the first few. */
-class LineList {
-  readonly first: number[] = [];
-  #count = 0;
-  #last = 0;
-
-  add(line: number): void {
-    if (line === this.#last) return;
-    this.#last = line;
-    if (++this.#count <= listedLinesMax) this.first.push(line);
-  }
-
-  /** Words all lines but the first, as in `lines 4, 7 and 12 more`. Empty if there are none. */
-  get others(): string {
-    const others = this.first.slice(1);
-    const more = this.#count > listedLinesMax ? ` and ${this.#count - listedLinesMax} more` : "";
-    return others.length === 0 ? "" : `${others.length === 1 ? "line" : "lines"} ${others.join(", ")}${more}`;
-  }
-}
-
 export class WarningCollector {
-  readonly #byMessage = new Map<string, { warning: Finding; lines: LineList }>();
+  /** `lines` has only the first few of the `count` lines. */
+  readonly #byMessage = new Map<string, { warning: Finding; lines: number[]; count: number; last: number }>();
 
   add(line: number, warning: Finding): void {
-    const cause = this.#byMessage.get(warning.words.message) ?? { warning, lines: new LineList() };
+    const cause = this.#byMessage.get(warning.words.message) ?? { warning, lines: [], count: 0, last: 0 };
     this.#byMessage.set(warning.words.message, cause);
-    cause.lines.add(line);
+    if (line !== cause.last && ++cause.count <= listedLinesMax) cause.lines.push(line);
+    cause.last = line;
   }
 
   warnings(): readonly Finding[] {
-    return Array.from(this.#byMessage.values(), ({ warning, lines: { first, others } }) => {
-      if (others === "") return warning.at(first[0]);
-      const list = { ...phrase`${others}`, facts: { lines: first.map(String) } };
-      return new Finding(warning.code, phrase`${warning.words} Also in ${list}.`, { line: first[0] });
+    return Array.from(this.#byMessage.values(), ({ warning, lines, count }) => {
+      if (count < 2) return warning.at(lines[0]);
+      const more = count > listedLinesMax ? ` and ${count - listedLinesMax} more` : "";
+      const others = phrase`${count === 2 ? "line" : "lines"} ${lines.slice(1).join(", ")}${more}`;
+      const list = { ...others, facts: { lines: lines.map(String) } };
+      return new Finding(warning.code, phrase`${warning.words} Also in ${list}.`, { line: lines[0] });
     });
   }
 }

@@ -25,13 +25,13 @@ import { unreadSheetWarnings } from "../read/found-table.ts";
 import { ChangePreview } from "./change-preview.ts";
 import { createChangeWriter } from "./change-writer.ts";
 import { isOwnCountSheet } from "./counted-stock.ts";
+import { EarlierRows } from "./earlier-rows.ts";
 import type { ItemChange } from "./item-change.ts";
 import { keepsStock, planEdit, unknownItemProblem } from "./item-comparison.ts";
 import { saleDatesProblem } from "./item-terms.ts";
 import type { PlanContext, PlanOptions } from "./plan-context.ts";
 import { RecentMovements } from "./recent-movements.ts";
 import { warnOfSaleChanges } from "./sale-warnings.ts";
-import { SeenChanges } from "./seen-changes.ts";
 import { createStockTally, hasCount } from "./stock-tally.ts";
 import { newSkuProblem, otherNameFinding } from "./texts-and-price.ts";
 
@@ -76,7 +76,7 @@ export async function planChanges(
   const writer = createChangeWriter(lookup, context);
   const matcher = createRowMatcher(file, job, market, questions);
   const tally = changesOnlyStock(job) ? createStockTally(context) : undefined;
-  const seen = new SeenChanges();
+  const earlierRows = new EarlierRows();
   const newItems = new NewItems();
   const matchedByName = new Set<number>();
   const survey = { hasCounts: false, hasKnownItems: false, withoutQuantity: 0 };
@@ -196,7 +196,7 @@ export async function planChanges(
     const hasUnits = row.stocks !== undefined;
     newItems.add(given, match);
     if (change.kind === "added" && !change.item.hasNoStock && !hasUnits) survey.withoutQuantity++;
-    const outcome = seen.add(source ? { ...change, source } : change, hasUnits);
+    const outcome = earlierRows.add(source ? { ...change, source } : change, hasUnits);
     reliesOnNames ||= outcome instanceof Finding && outcome.code === "repeated-item" && !given.sku;
     return outcome;
   }
@@ -243,7 +243,7 @@ export async function planChanges(
     const areAllMatched = findings.problemCount === 0;
     findings.addUrgent(locations.questions(file, survey.hasKnownItems));
     if (areAllMatched && !areItemsNew)
-      findings.add(await newItems.question((id) => seen.hasItem(id), lookup));
+      findings.add(await newItems.question((id) => earlierRows.hasItem(id), lookup));
     let steps = 0;
     for (const outcome of ((areAllMatched || delivery) && tally?.changes()) || []) {
       record(outcome);

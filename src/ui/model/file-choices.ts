@@ -4,18 +4,11 @@
  * question. This state keeps such questions, so that the user can see and change the answers.
  */
 
-/**
- * A way to settle a finding: send the file again with `parameter=value`, or without the parameter if `value` is absent.
- * If `input` is set, the user must complete the value. `input` says with what: "heading", "location" or "text".
- */
-export interface Remedy {
-  readonly label: string;
-  readonly parameter: string;
-  readonly value?: string | undefined;
-  readonly input?: string;
-  /** The total of units that the import would read with this answer. */
-  readonly units?: number;
-}
+import type { components } from "../../client/api.generated.ts";
+
+export type Remedy = components["schemas"]["Remedy"];
+export type ColumnTable = Omit<components["schemas"]["ColumnTable"], "missing">;
+export type ShownColumn = ColumnTable["columns"][number];
 
 /** A problem or a warning about the file. */
 export interface Finding {
@@ -34,26 +27,10 @@ export interface Finding {
 }
 
 export interface Question extends Finding {
-  /** The subject of its answers (see `subjectOf`), such as "answer quantity". */
+  /** The subject of its answers (see `subjectOf`), such as "answer item". */
   readonly id: string;
-  /** The chosen answer as it is sent, such as `quantity=Ship Qty`. */
+  /** The chosen answer as it is sent, such as `item=SKU`. */
   readonly answer?: string | undefined;
-}
-
-export interface ShownColumn {
-  /** Counts from 1. */
-  readonly number: number;
-  readonly heading: string;
-  readonly cells: readonly string[];
-  /** What the column is read as. It is absent if the column is ignored, or if the market has a `doubt` about it. */
-  readonly field?: string;
-  readonly doubt?: string;
-}
-
-/** How the market reads a file's columns. `fields` are what the user can choose for a column. */
-export interface ColumnTable {
-  readonly columns: readonly ShownColumn[];
-  readonly fields: readonly string[];
 }
 
 /** Returns the table of a question about the columns, or `undefined` for any other finding. */
@@ -118,7 +95,7 @@ export function withRefusal(
 
 /**
  * Returns the possible answers to a finding, or an empty list if the finding is not a question. An answer is a remedy
- * that sets the parameter `answer` to a value such as `quantity=Ship Qty`. The part before `=` names the question.
+ * that sets the parameter `answer` to a value such as `item=SKU`. The part before `=` names the question.
  */
 export const answersOf = ({ remedies = [] }: Finding): readonly Remedy[] =>
   remedies.filter(({ parameter }) => parameter === "answer");

@@ -36,7 +36,11 @@ export function Remedies({ finding, controls }: { finding: Finding; controls: Co
           {remedyLabel(remedy)}
         </button>
       );
-    const offered = { heading: finding.headings ?? controls.headings, location: controls.locations }[input];
+    const offered = {
+      heading: finding.headings ?? controls.headings,
+      location: controls.locations,
+      text: [],
+    }[input];
     if (!offered?.length)
       return (
         <label>

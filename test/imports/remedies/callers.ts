@@ -21,7 +21,7 @@ import { CommandFailure } from "../../../src/lib/command-line/command-failure.ts
 import type { Finding, Remedy } from "../../../src/ui/model/file-choices.ts";
 import type { File } from "./case.ts";
 
-export type Offer = Omit<Remedy, "label">;
+export type Offer = Omit<Remedy, "label" | "input"> & { readonly input?: string };
 
 export interface Request {
   readonly url: string;

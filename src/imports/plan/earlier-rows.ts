@@ -7,7 +7,7 @@ import { type Finding, finding, phrase } from "../findings/finding.ts";
 import { jobRemedy } from "../findings/remedies.ts";
 import type { ItemChange } from "./item-change.ts";
 
-export class SeenChanges {
+export class EarlierRows {
   /** The latest line that mentions each item, keyed by the item's id, new name or new sku. */
   readonly #linesByItem = new Map<number | string, number>();
   readonly #products = new Map<string, { variants: number; readonly terms: ProductRequest["terms"] }>();
@@ -16,11 +16,11 @@ export class SeenChanges {
     return this.#linesByItem.has(id);
   }
 
-  /**
-   * Returns the change with its product's terms of sale, which come from the product's first row. Every variant needs
-   * them, because the market may receive the rows in a different order.
-   */
   add(change: ItemChange, hasUnits: boolean): ItemChange | Finding {
+    return this.#repetitionProblem(change, hasUnits) ?? this.#withProductTerms(change);
+  }
+
+  #repetitionProblem(change: ItemChange, hasUnits: boolean): Finding | undefined {
     const isNew = change.kind === "added";
     const { name, sku } = isNew ? change.item : (change.edit.texts ?? {});
     const keys = [!isNew && change.item.id, name && `name ${foldName(name)}`, sku && `sku ${sku}`];
@@ -30,14 +30,17 @@ export class SeenChanges {
       earlier ??= this.#linesByItem.get(key);
       this.#linesByItem.set(key, change.line);
     }
-    if (earlier !== undefined) {
-      const advice =
-        hasUnits && !isNew
-          ? phrase`For a count, use ${jobRemedy("count")}. For a delivery, use ${jobRemedy("receive")}.`
-          : "If they are different goods, give them different names and skus.";
-      // Deleting a row is never advised, because its units would be lost.
-      return finding.repeatedItem`Line ${{ earlier }} is about the same item. ${advice} Otherwise merge them into one row, with all of the item's units.`;
-    }
+    if (earlier === undefined) return undefined;
+    const advice =
+      hasUnits && !isNew
+        ? phrase`For a count, use ${jobRemedy("count")}. For a delivery, use ${jobRemedy("receive")}.`
+        : "If they are different goods, give them different names and skus.";
+    // Deleting a row is never advised, because its units would be lost.
+    return finding.repeatedItem`Line ${{ earlier }} is about the same item. ${advice} Otherwise merge them into one row, with all of the item's units.`;
+  }
+
+  /** Every variant needs the terms of its product's first row, because the market may get the rows in another order. */
+  #withProductTerms(change: ItemChange): ItemChange | Finding {
     const { product } = change.links;
     if (!product) return change;
     const seen = this.#products.get(foldName(product.name)) ?? { variants: 0, terms: product.terms };
