@@ -5,7 +5,7 @@ import { overHttp } from "./callers.ts";
 import { attemptWith, drawFile } from "./drawn-file.ts";
 import { download, type Item, type Order } from "./drawn-market.ts";
 import { countsAmidMovements } from "./drawn-movements.ts";
-import { doubtfulRows } from "./drawn-rows.ts";
+import { doubtfulParcels, doubtfulRows } from "./drawn-rows.ts";
 import { addItem, edited, formatPrice, type Mishap } from "./mishap.ts";
 
 /** A colleague changes an item between the preview and the import, which must then change nothing. */
@@ -160,6 +160,7 @@ export const mishaps: Readonly<Record<string, Mishap>> = {
     return attemptWith(dice, "count", [headings, row], books, ["answer=moved=skip"]);
   },
   ...doubtfulRows,
+  ...doubtfulParcels,
   ...countsAmidMovements,
   // These come last, because they leave the market with several locations.
   "a delivery note that went to a second location is received again": async (shop, dice, books) => {

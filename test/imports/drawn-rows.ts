@@ -109,6 +109,9 @@ export const doubtfulRows: Readonly<Record<string, Mishap>> = {
     ];
     return attemptWith(dice, "count", table, edited(books, item, { onHand }), ["column=sku=cod"]);
   },
+};
+
+export const doubtfulParcels: Readonly<Record<string, Mishap>> = {
   "a parcel has a status that nobody knows": async (_shop, dice, books) => {
     const [first, second] = books.orders as [Order, Order];
     const [status, answer] = dice.pick([

@@ -109,15 +109,15 @@ const unpaidSince14 = [460, 461, 465, 466, 467, 469, 471, 477, 479];
  * listed a card refund only on request. Order 79 has a withdrawn card refund, and order 443 an unstated difference.
  */
 const newNeeds: Readonly<Record<number, NewNeeds>> = {
-  13: { shared: [191, 339, 360], shortfall: [356], unconfirmed: [338] },
+  13: { shared: [29, 191, 291, 339, 360, 372, 383], shortfall: [356], unconfirmed: [338] },
   14: {
-    shared: [191, 339, 360, 422, 441],
+    shared: [29, 191, 291, 339, 360, 372, 383, 422, 441, 481],
     shortfall: unpaidSince14,
     unconfirmed: [79, 338],
     "no-payment": [443],
   },
   15: {
-    shared: [191, 339, 360, 441, 544, 589],
+    shared: [29, 191, 291, 339, 360, 372, 383, 441, 481, 544, 584, 589],
     shortfall: [4, ...unpaidSince14, 563, 564, 568, 569, 570, 572, 574, 580, 582],
     unconfirmed: [79, 338],
     "no-payment": [443],

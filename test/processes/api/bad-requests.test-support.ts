@@ -164,7 +164,7 @@ const badBodyRequests: readonly BadRequest[] = [
   badRequest("a forged key", [400], { headers: ["Idempotency-Key: bz-1-1-00000000"], body: validOrderJson }),
   badRequest("an item whose name is a number", [400], {
     path: "/stocks",
-    body: '{"name":"12","priceMinor":1,"quantity":1}',
+    body: '{"name":12,"priceMinor":1,"quantity":1}',
   }),
   badRequest("an item that exists", [409], {
     path: "/stocks",

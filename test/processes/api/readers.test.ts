@@ -183,12 +183,17 @@ test(`random writes of every kind do not break retries, \`log show\`, the consol
 
   const assertRepeated = async (expected: (body: string) => unknown): Promise<void> => {
     for (const { change, first } of sent) {
-      const again = await send(change);
       const what = JSON.stringify(change);
       const { id, expiresAt } = JSON.parse(first.body).data ?? {};
       const isHold = change.path.startsWith("/holds") && expiresAt !== undefined;
-      const current = isHold ? await send({ path: `/holds/${id}`, method: "GET" }) : undefined;
-      const body = current === undefined ? expected(first.body) : JSON.parse(current.body);
+      const readHold = async () =>
+        isHold ? (await send({ path: `/holds/${id}`, method: "GET" })).body : undefined;
+      // A hold may expire at any moment, so it must be the same before and after the repeat.
+      const { again, current } = await eventually("a repeat while its hold stays the same", async () => {
+        const [current, again] = [await readHold(), await send(change)];
+        return current === (await readHold()) && { again, current };
+      });
+      const body = current === undefined ? expected(first.body) : JSON.parse(current);
       assert.deepEqual([again.status, JSON.parse(again.body)], [first.status, body], what);
       assert.equal(again.headers.get("bazaar-position"), first.headers.get("bazaar-position"), what);
     }

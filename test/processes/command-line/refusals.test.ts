@@ -156,7 +156,7 @@ test("an invalid market file is refused, and the error lists every problem with 
   const file = join(directory, "market.json");
   const data = join(directory, "data");
   const up = (): Promise<CommandResult> => bazaar("up", "--data", data, "--market", file);
-  const items = [{ name: "7", priceMinor: 1e15, quantity: 1 }];
+  const items = [{ name: "..", priceMinor: 1e15, quantity: 1 }];
   writeFileSync(file, JSON.stringify({ name: "x", resource: "Things", items }));
   assertRefused(await up(), "resource", "items\\[0\\]\\.name", "items\\[0\\]\\.priceMinor");
   writeFileSync(file, "{");

@@ -15,6 +15,7 @@ import { type Caller, splitPair, withoutDigest } from "../../imports/callers.ts"
 import { type Attempt, drawFile, type Job, type Twist, twistJobs } from "../../imports/drawn-file.ts";
 import { assertMarket, openMarket, type Shop, shopAt } from "../../imports/drawn-market.ts";
 import { mishaps } from "../../imports/drawn-mishaps.ts";
+import { doubtfulParcels } from "../../imports/drawn-rows.ts";
 import { Dice } from "../../intent/table-spellings.ts";
 import { launchChromium, skipWithoutChromium } from "../browser.test-support.ts";
 import { registerCleanup, startMarket } from "../market.test-support.ts";
@@ -39,6 +40,7 @@ async function checkDraws(
   const kinds = [...Object.keys(twistJobs), ...Object.keys(mishaps)];
   for (const [i, kind] of kinds.entries()) {
     if ((i + testSeed) % byDepth(6, 3, 1) !== 0) continue;
+    if (kind in doubtfulParcels && !jobs.includes("track")) continue;
     await t.test(`${kind}, with BAZAAR_TEST_SEED=${testSeed}`, async () => {
       const books = await openMarket(shop, dice, kind === "skus stored as numbers", i + 10);
       const jobsOfTwist = (): Job[] => twistJobs[kind as Twist].filter((job) => jobs.includes(job));

@@ -246,8 +246,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
 
   await t.test("an import shows the file's own columns, and asks where its units lie", async () => {
     await startImport("Edit items", "Artikel,Preis,Bestand,covers bundles,Limit,sku\nNib,3,9,yes,2,NIB\n");
-    await page.getByRole("alert").getByText("at which location").waitFor();
-    assert.ok(await main.getByRole("button", { name: "Import", exact: true }).isDisabled());
+    await main.getByText('"Limit: 2", which may restrict selling').waitFor();
     assert.deepEqual(await main.locator(".file-columns option:checked").allTextContents(), [
       "Name",
       "Price",
@@ -257,6 +256,8 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
       "SKU or barcode",
     ]);
     await box("Limit").selectOption("Most units in one order");
+    await page.getByRole("alert").getByText("at which location").waitFor();
+    assert.ok(await main.getByRole("button", { name: "Import", exact: true }).isDisabled());
     await box("covers bundles").selectOption("not read");
     await box("Units without a location lie at").selectOption("north");
     await click("Import");

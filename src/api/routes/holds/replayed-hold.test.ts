@@ -109,7 +109,10 @@ async function repeatAfterEachStep(world: World, history: readonly (Request | nu
         // A payment's callback shows the current order, whose revision the erasure raises.
         earlier.mayDiffer = ["grandTotalMinor", "refundedMinor", "revision"];
       }
-      if (step.path.startsWith("/holds")) sent.push({ repeat, expected: first, mayDiffer: [] });
+      // A doubt is not stored under its key, and only `ifExpired` finds a hold that has left memory.
+      const isDecidedAnew = first.error?.reason === "payment-in-doubt" && !("ifExpired" in step.body);
+      if (isDecidedAnew) assert.deepEqual(await repeat(), first);
+      else if (step.path.startsWith("/holds")) sent.push({ repeat, expected: first, mayDiffer: [] });
     }
     const current = (await world.get(`/holds/${id}`)).body;
     for (const { repeat, expected, mayDiffer } of sent)

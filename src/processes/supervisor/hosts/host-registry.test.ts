@@ -74,10 +74,10 @@ test("a starting host counts as up only the hosts that update their record", asy
   assert.deepEqual([...seenUp], ["writing"]);
 });
 
-test("a host before 1.0 counts as too old only if it still writes its record", async (t) => {
+test("a host before 2.0 counts as too old only if it still writes its record", async (t) => {
   const world = createWorld(t);
   const { knownRules: _, ...earliest } = recordOf("earliest");
-  const beating = [earliest, recordOf("old", { knownRules: 14 }), recordOf("previous", { knownRules: 15 })];
+  const beating = [earliest, recordOf("old", { knownRules: 15 }), recordOf("previous", { knownRules: 16 })];
   const stopping = recordOf("stopping", { knownRules: 14 });
   for (const record of [...beating, stopping, recordOf("killed", { knownRules: 14 })]) world.store(record);
   const { registry } = await world.start(recordOf("a"));
