@@ -6,7 +6,7 @@ import type { Dice } from "../intent/table-spellings.ts";
 export function shopAt(url: string, token?: string) {
   const headers: Record<string, string> = token ? { authorization: `Bearer ${token}` } : {};
   /** Sends a request such as `GET /stocks`, asserts that it succeeds, and returns the reply's data. */
-  async function ok(request: string, body?: object | string) {
+  async function ok(request: string, body?: object | string): Promise<ReturnType<typeof JSON.parse>> {
     const [method = "", path = ""] = request.split(/ (.*)/);
     const type = typeof body === "string" ? "text/csv" : "application/json";
     const response = await fetch(url + path, {
@@ -15,6 +15,8 @@ export function shopAt(url: string, token?: string) {
       body: typeof body === "object" ? JSON.stringify(body) : (body ?? null),
     });
     const { data, error } = JSON.parse(await response.text());
+    // The office may still be renewing its last preview.
+    if (error?.reason === "import-in-progress") return await ok(request, body);
     assert.equal(error, undefined, request);
     return data;
   }

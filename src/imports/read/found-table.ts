@@ -115,7 +115,9 @@ async function findSheet<Header extends HeadingRow>(
   const { sheet, table } = best[0];
   if (best.length > 1 && bestScore > 0) {
     const names = best.map((one) => one.sheet.name);
-    const commandLineExample = `, as in --sheet ${quoteArgument(sheet.name)}`;
+    // People copy an example, and a hidden sheet that they name is read without a question.
+    const example = best.find((one) => !one.sheet.isHidden)?.sheet ?? sheet;
+    const commandLineExample = `, as in --sheet ${quoteArgument(example.name)}`;
     return finding.whichSheet`Several sheets may have the table: ${{ sheets: names }}. Choose one${chooseSheet(commandLineExample, names)}.`;
   }
   if (table instanceof Finding) return table;
