@@ -222,7 +222,7 @@ export function submit(call: AnyCall, command: NewCommand, options: AnswerOption
 
 /**
  * Returns the actor (API key, buyer and note) to record in the request's commands. A caller without credentials who may
- * not administer the market is marked as a stranger, once the rules know that mark.
+ * not administer the market is marked as a stranger.
  */
 export function actorForCommands({ caller }: HttpContext, note?: string): Actor | undefined {
   const { actor } = caller;

@@ -36,6 +36,15 @@ interface Question {
 
 const namedRowsMax = 10;
 
+/** Words the first of `count` rows, as in `"Cup" in line 3, "Mug" in line 4 and 12 more`. */
+export function listRows(rows: readonly AskedRow[], count = rows.length): string {
+  const listed = rows
+    .slice(0, namedRowsMax)
+    .map((row) => `${quoteCellText(nameOf(row))} in line ${row.line}`);
+  return listed.join(", ") + (count > listed.length ? ` and ${count - listed.length} more` : "");
+}
+
+const nameOf = ({ name, sku }: AskedRow): string => name ?? sku ?? "";
 const hashOf = ({ line, state }: AskedRow) => hash128(Buffer.from(JSON.stringify([line, state])));
 const rowId = (id: string, row: AskedRow): string =>
   `${id}-${row.line}${row.state ? `@${formatHash(hashOf(row)).slice(0, 8)}` : ""}`;
@@ -107,14 +116,11 @@ export class RowQuestions {
     const earlier = this.#answers.get(answerId);
     if (!isOpen && (answerId === id || answerId === asked || earlier === "each")) return undefined;
     const { code, words } = word();
-    const names = firstRows.map(({ name, sku }) => name ?? sku ?? "");
-    const others = firstRows
-      .map(({ line }, i) => `${quoteCellText(names[i] ?? "")} in line ${line}`)
-      .slice(1);
-    const more = count > namedRowsMax ? ` and ${count - namedRowsMax} more` : "";
-    const facts = { rowNames: names, lines: firstRows.map(({ line }) => `${line}`) };
+    const facts = { rowNames: firstRows.map(nameOf), lines: firstRows.map(({ line }) => `${line}`) };
     const scope =
-      count > 1 ? { ...phrase` Your answer also holds for ${others.join(", ")}${more}.`, facts } : "";
+      count > 1
+        ? { ...phrase` Your answer also holds for ${listRows(firstRows.slice(1), count - 1)}.`, facts }
+        : "";
     const anew =
       earlier === undefined ? "" : " Your earlier answer does not cover these rows as they are now.";
     const each = count > 1 && question.hasAlternatives && { each: "Ask about each item" };

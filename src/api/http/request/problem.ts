@@ -4,8 +4,8 @@
  */
 import * as v from "valibot";
 import { findInvisibleCharacter } from "../../../market/values/invisible-characters.ts";
+import { oldestServedRules } from "../../../market/versions.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
-import { hasRulesVersion } from "./has-rules.ts";
 
 export const commonErrorKinds = {
   malformed: {
@@ -266,7 +266,7 @@ export function rulesVersionProblem(
   version: number,
   what = "this request",
 ): Problem | undefined {
-  if (hasRulesVersion(rules, version)) return undefined;
+  if ((rules?.version ?? oldestServedRules) >= version) return undefined;
   if (rules === undefined) return stillStartingProblem;
   const message = `The market does not support ${what} yet. It will once all of its processes have run this version for a moment. Nothing happened; try again then.`;
   return problem("unavailable", message);

@@ -2,12 +2,11 @@
 
 import { type Finding, finding, phrase } from "../../../imports/findings/finding.ts";
 import { importLimits } from "../../../imports/findings/limits.ts";
+import { listRows } from "../../../imports/findings/row-questions.ts";
 import type { PlannedImport } from "./plan-import.ts";
 
 export const previewIdOf = ({ plan, position }: PlannedImport): string =>
   plan.preview.digest + position.toString(16);
-
-const namedRowsMax = 10;
 
 /** Refuses an import whose changes are no longer those of the `named` preview. The facts have the new preview. */
 export async function previewProblem(
@@ -25,13 +24,9 @@ export async function previewProblem(
   const rows = [...ids].flatMap((id) => preview.rows.get(id) ?? []).sort((a, b) => a.line - b.line);
   // If only edits have left nothing to change, the client may be repeating an import whose reply was lost.
   if (parts.length + rows.length === 0) return undefined;
-  const listed = rows
-    .slice(0, namedRowsMax)
-    .map(({ name, line }) => phrase`${{ name }} in line ${line}`.message);
-  const more = rows.length > namedRowsMax ? ` and ${rows.length - namedRowsMax} more` : "";
   const cause =
     rows.length > 0
-      ? `Since the preview, these items have changed: ${listed.join(", ")}${more}.`
+      ? `Since the preview, these items have changed: ${listRows(rows)}.`
       : "The file, your choices or the items are not those of the preview.";
   const facts = {
     lines: rows.slice(0, importLimits.previewValuesMax).map(({ line }) => `${line}`),
