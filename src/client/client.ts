@@ -19,7 +19,7 @@ import { ItemPath } from "./item-path.ts";
 import { followStock } from "./live-stock.ts";
 import type { ClientOptions, RunPayoutsOptions } from "./options.ts";
 import type * as O from "./order-types.ts";
-import { type PaymentProvider, type Payout, payOut } from "./pay-out.ts";
+import { checkProvider, type PaymentProvider, type Payout, type PayoutMarket, payOut } from "./pay-out.ts";
 import { askQueue, salePath, waitInQueue } from "./queue.ts";
 import * as reply from "./replies.ts";
 import { Requester, withQuery } from "./requester.ts";
@@ -305,45 +305,47 @@ export class BazaarClient {
   }
 
   /**
-   * Read a purchase, which is an order together with its exchanges. It says how much the shop should keep, after all
-   * refunds, of what the buyer paid through the payment provider. See `GET /orders/{number}/purchase`.
+   * Read a purchase, which is an order together with its exchanges. It has all their money, and says who owes whom.
+   * See `GET /orders/{number}/purchase`.
    */
   async purchase(number: number): Promise<O.PurchaseResult> {
     return reply.purchase(await this.#api.readCurrent(`/orders/${number}/purchase`));
   }
 
   /**
-   * Pay out the refunds that are due for an order and its exchanges, through your payment provider (docs/build/payouts.md).
-   * If the call throws, repeat it. See `GET /orders/{number}/purchase`.
+   * Copy the provider's payments and refunds for an order and its exchanges, and refund what the shop owes
+   * (docs/build/payouts.md). If the call throws, repeat it. See `POST /orders/{number}/purchase/copy`.
    */
-  async payOut(
-    number: number,
-    provider: PaymentProvider,
-    { record = true }: O.PayoutOptions = {},
-  ): Promise<Payout> {
-    const send = (outcome: O.PayoutOutcome): Promise<O.OrderChangeResult> =>
-      this.#api.change("POST", `/orders/${number}/purchase/outcome`, outcome, undefined, reply.changedOrder);
-    return await payOut(() => this.purchase(number), provider, record ? send : undefined);
+  async payOut(number: number, provider: PaymentProvider, options?: O.PayoutOptions): Promise<Payout> {
+    checkProvider(provider, options);
+    const path = `/orders/${number}/purchase`;
+    const market: PayoutMarket = {
+      purchase: () => this.purchase(number),
+      copy: (body) => this.#api.change("POST", `${path}/copy`, body, undefined, reply.copiedPayments),
+      refusal: (body) => this.#api.change("POST", `${path}/refusal`, body, undefined, reply.recordedRefusal),
+      nowMs: Date.now,
+    };
+    return await payOut(market, provider);
   }
 
   /**
-   * Pay out every refund as it is recorded, and record the outcomes (docs/build/payouts.md). The call never ends by itself,
+   * Pay out every refund as it is recorded, for up to four purchases at once (docs/build/payouts.md). The call never ends by itself,
    * and survives outages of the market and the provider. The client's API key needs the scopes `read` and `checkout`,
    * or else the call throws.
    */
   runPayouts(provider: PaymentProvider, options: RunPayoutsOptions): Promise<never> {
-    return runPayouts(this.#api, this, (order) => this.payOut(order, provider), options);
+    return runPayouts(this.#api, this, provider, options);
   }
 
   /**
-   * Read one page of the purchases whose payments or refunds need the staff's attention, the newest first.
+   * Read one page of the purchases in which something is owed, stopped or pending, the newest first.
    * See `GET /purchases`.
    */
   async purchasesInNeed(filter: O.PurchaseFilter = {}): Promise<O.PurchasesPage> {
     return reply.purchases(await this.#api.readCurrent("/purchases", { ...filter }));
   }
 
-  /** Iterate over all purchases that need the staff's attention, the newest first. See `GET /purchases`. */
+  /** Iterate over all purchases in which something is owed, stopped or pending, the newest first. See `GET /purchases`. */
   eachPurchaseInNeed(filter: O.PurchaseFilter = {}): AsyncIterable<O.Purchase> {
     return eachRow("purchases", (before) =>
       this.purchasesInNeed({ limit: pageMax, ...filter, ...(before && { before }) }),
@@ -359,19 +361,33 @@ export class BazaarClient {
   }
 
   /**
-   * Record money that came in or went out beside the payment provider, such as a deposit in cash. Move the money only
-   * after the market has accepted it. See `POST /orders/{number}/movements`.
+   * Record money that came in or went out, such as a deposit in cash or a second card payment. More than is owed needs
+   * `overpaid`. With `takesBack`, undo a wrong movement. Hand money out only after the market has accepted it.
+   * See `POST /orders/{number}/movements`.
    */
   async recordMovement(number: number, movement: O.MovementWish, key?: string): Promise<O.OrderChangeResult> {
     return await this.#api.changeOrDryRun(`/orders/${number}/movements`, movement, key, reply.changedOrder);
   }
 
   /**
-   * Record that nobody owes anything for an order and its exchanges. After that, `payOut` never pays a refund for them.
+   * Write off what the buyer or the shop owes for an order and its exchanges. A later refund is paid as usual.
    * See `POST /orders/{number}/purchase/settle`.
    */
   async settleByHand(number: number, seen: O.SettlementByHand, key?: string): Promise<O.OrderChangeResult> {
-    return await this.#api.change("POST", `/orders/${number}/purchase/settle`, seen, key, reply.changedOrder);
+    return await this.#api.changeOrDryRun(`/orders/${number}/purchase/settle`, seen, key, reply.changedOrder);
+  }
+
+  /**
+   * End a purchase's stop after a person has looked at it, so that the payout program pays what is owed.
+   * See `POST /orders/{number}/purchase/resume`.
+   */
+  async resumePurchase(number: number, seen: O.SettlementByHand, key?: string): Promise<O.OrderChangeResult> {
+    return await this.#api.changeOrDryRun(`/orders/${number}/purchase/resume`, seen, key, reply.changedOrder);
+  }
+
+  /** Export the purchases in which something is owed, stopped or pending as the text of a CSV file. See `GET /purchases`. */
+  async exportPurchasesInNeed(options: Pick<T.OrderExport, "decimal"> = {}): Promise<string> {
+    return await this.#exportCsv("/purchases", options);
   }
 
   /** Change the metadata of an order. See `PATCH /orders/{number}`. */

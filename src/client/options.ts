@@ -67,15 +67,15 @@ export interface RunPayoutsOptions {
     write(position: string): unknown;
   };
   /**
-   * The log position after which the program begins, at its first run and after a restore. The default is 0, but a
-   * first run without this option throws if it finds older refunds that nobody has confirmed.
+   * The program pays only for purchases whose money has changed after this log position. The default is 0, but a first
+   * run without this option throws if it finds older refunds to pay.
    */
   readonly start?: number;
-  /** The longest pause before unfinished payouts are tried again. The default is a minute. */
+  /** The longest pause before the program looks at unfinished payouts, and calls `changedPayments`. The default is a minute. */
   readonly retryMs?: number;
-  /** Ends the call after the current purchase. The call then throws the signal's reason. */
+  /** Ends the call after the current purchases. The call then throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** Called and awaited after each comparison, also if nothing was due. If it throws, the purchase is tried again. */
+  /** Called and awaited after each `payOut`, also if it paid nothing. If it throws, the purchase is tried again. */
   readonly onPayout?: (order: number, payout: Payout) => unknown;
   /** Called for each error that the program survives, with the order if it concerns one. The default logs it. */
   readonly onError?: (error: unknown, order?: number) => void;

@@ -59,7 +59,7 @@ export type RefundWish = Api["NewRefund"] & DryRun;
 /** Names a wrong refund, and says what is right. Fields that are left out stay unchanged. */
 export type RefundCorrection = Api["RefundCorrection"] & DryRun;
 
-/** An order with all its exchanges, and what the payment provider should hold for them. */
+/** An order with all its exchanges, their money, and who owes whom. */
 export type Purchase = Api["Purchase"];
 
 export type PurchaseResult = LookupResult<{ purchase: Purchase }>;
@@ -74,20 +74,16 @@ export interface PurchasesPage extends Page {
 }
 
 export interface PayoutOptions {
-  /**
-   * Record each transfer's key and the outcome in the market, so that programs agree on the key, and staff see the
-   * outcome. Requires the scope `checkout`. The default is true.
-   */
-  readonly record?: boolean;
+  /** @deprecated `payOut` always records. */
+  readonly record?: true;
 }
 
-export type PayoutOutcome = Api["PayoutOutcome"];
 export type PaymentChange = Api["PaymentChange"] & DryRun;
 
-/** Money outside the payment provider. Its amount is positive if the shop gets it. */
+/** Money that came in or went out, a movement to take back, or both. The amount is positive if the shop gets it. */
 export type MovementWish = Api["NewMovement"] & DryRun;
 
-export type SettlementByHand = Api["SettlementByHand"];
+export type SettlementByHand = Api["SettlementByHand"] & DryRun;
 
 /** A request to exchange goods: the units to `return`, and the `lines` of the new order that replaces them. */
 export interface ExchangeWish extends Omit<Api["NewExchange"], "lines" | "ticket">, DryRun {

@@ -1,77 +1,47 @@
 /**
- * Follows the change feed, and calls `payOut` for every purchase whose money has changed (docs/build/payouts.md).
+ * Calls `payOut` for every purchase that needs it (docs/build/payouts.md). The change feed wakes the program. At
+ * intervals, it also goes through the unsettled purchases, and asks the provider what has changed there.
  *
- * The law: a purchase whose payout throws delays no other, and is never forgotten. It is tried again at intervals, and
+ * The law: a purchase whose payout throws stops no other, and is never forgotten. It is tried again at intervals, and
  * the stored position stays before its change, so that a restart finds it too.
  */
+import type { BazaarClient } from "./client.ts";
 import { ClientFailure } from "./failure.ts";
 import type { RunPayoutsOptions } from "./options.ts";
-import type { Purchase, PurchaseFilter, PurchaseResult, PurchasesPage } from "./order-types.ts";
-import type { Payout } from "./pay-out.ts";
+import type { Purchase } from "./order-types.ts";
+import { checkProvider, isPayable, type PaymentProvider } from "./pay-out.ts";
 import * as reply from "./replies.ts";
 import type { Requester } from "./requester.ts";
-import { changeWaitSeconds, eachRow, pageMax } from "./results.ts";
-import type { Change, OrdersPage } from "./types.ts";
+import { allRows, changeWaitSeconds, pageMax } from "./results.ts";
+import type { Change } from "./types.ts";
 
-/** The calls of the client that the loop needs. */
-interface Market {
-  orders(filter: { readonly limit: number }): Promise<OrdersPage>;
-  purchase(number: number): Promise<PurchaseResult>;
-  purchasesInNeed(filter: PurchaseFilter): Promise<PurchasesPage>;
-}
+type Market = Pick<BazaarClient, "eachOrder" | "purchase" | "eachPurchaseInNeed" | "payOut">;
 
-/**
- * The pause doubles from this up to `retryMs`. It starts short, because a payout also throws when another program is
- * paying the same purchase, and that ends within moments.
- */
+/** Few enough for a provider's rate limit, since each purchase sends one request at a time. */
+const purchasesAtOnceMax = 4;
+
+/** The pause doubles from this up to `retryMs`. It starts short, because a conflict with another program ends soon. */
 const firstRetryMs = 1_000;
-
-/** The order whose money a change concerns. A refund of 0 follows each changed payment and movement, so they need no case. */
-function orderToCompare(change: Change): number | undefined {
-  switch (change.kind) {
-    case "order-placed":
-      return change.order.exchange && change.order.number;
-    case "order-cancelled":
-      return change.order.number;
-    case "units-returned":
-      return change.returned.exchangedFor ?? change.returned.number;
-    case "order-refunded":
-      return change.refund.number;
-    case "refund-reversed":
-      return change.reversal.number;
-    case "change-carried":
-      return change.original.fulfillment ? undefined : change.original.number;
-    default:
-      // Any other change, such as a new address, must not pay refunds from before `start`.
-      return undefined;
-  }
-}
-
-const listedPurchases = (market: Market): AsyncIterable<Purchase> =>
-  eachRow<"purchases", Purchase>("purchases", (before) => market.purchasesInNeed(before ? { before } : {}));
 
 const namedOrdersMax = 10;
 
-/** Names some orders with a payment whose refunds nobody has confirmed. */
-async function ordersWithOpenRefunds(market: Market): Promise<readonly number[]> {
-  const found: number[] = [];
-  for await (const { orders, references, payableMinor = 0, confirmedMinor = 0 } of listedPurchases(market)) {
-    if (references.length > 0 && payableMinor > confirmedMinor) found.push(...orders.slice(0, 1));
-    if (found.length === namedOrdersMax) break;
-  }
-  return found;
+/** The order whose money a change concerns. */
+function orderOf(change: Change): number | undefined {
+  if (change.kind === "order-placed") return change.order.exchange && change.order.number;
+  if (change.kind === "order-cancelled") return change.order.number;
+  if (change.kind === "units-returned") return change.returned.number;
+  if (change.kind === "order-refunded") return change.refund.number;
+  if (change.kind === "refund-reversed") return change.reversal.number;
+  if (change.kind === "money-moved") return change.moved.number;
+  if (change.kind === "payment-changed") return change.payment.number;
+  if (change.kind === "book-changed") return change.book.number;
+  return change.kind === "change-carried" ? change.original.number : undefined;
 }
 
-/** Yields the orders of each purchase for which some program has claimed a transfer, and not reported its end. */
-async function* unfinishedTransfers(market: Market): AsyncGenerator<readonly number[]> {
-  // A market whose purchases have no version records no claims, and would answer the list with 503 until the deadline.
-  const [newest] = (await market.orders({ limit: 1 })).orders;
-  const found = newest && (await market.purchase(newest.number));
-  if (found?.kind !== "found" || found.purchase.version === undefined) return;
-  // No program can finish a transfer whose references were erased.
-  for await (const { orders, payout, unreferencedOrders } of listedPurchases(market))
-    if (payout?.reason === "transferring" && unreferencedOrders.length === 0) yield orders;
-}
+const isPending = ({ balance }: Purchase): boolean => (balance.pendingMinor ?? 0) > 0;
+const isStopped = ({ balance }: Purchase): boolean => balance.stop !== undefined;
+const firstOrders = (purchases: readonly Purchase[]): number[] =>
+  purchases.flatMap(({ orders }) => orders.slice(0, 1));
 
 const logError = (error: unknown, order?: number): void =>
   console.error(
@@ -84,25 +54,40 @@ const hasStatus = (error: unknown, status: number): error is ClientFailure =>
 export async function runPayouts(
   api: Requester,
   market: Market,
-  payOut: (order: number) => Promise<Payout>,
+  provider: PaymentProvider,
   { position, start, retryMs = 60_000, signal, onPayout, onError = logError }: RunPayoutsOptions,
 ): Promise<never> {
+  checkProvider(provider);
   const stored = await position.read();
   let after = stored || `${start ?? 0}`;
-  let [retryAtMs, pauseMs] = [0, retryMs];
-  /** The orders whose payout threw, oldest first, each with the position from which it was found. One entry per order. */
+  let [retryAtMs, pauseMs, hasSwept] = [0, retryMs, false];
+  /** The orders to look at even if nothing is owed, oldest first, each with the position from which it was found. */
   const waiting = new Map<number, string>();
+  /** The provider names a change only once, so its payment stays here until the market has named its orders. */
+  const changedPayments = new Set<string>();
 
   function retryAfter(ms: number): void {
     pauseMs = Math.min(ms, retryMs);
     retryAtMs = performance.now() + pauseMs;
   }
 
-  async function pay(order: number): Promise<void> {
+  function needsPayout(order: number, purchase: Purchase): boolean {
+    if (isPending(purchase)) return true;
+    if (isPayable(purchase)) return purchase.version > (start ?? 0);
+    return waiting.has(order) || isStopped(purchase) || purchase.balance.owedBy !== "nobody";
+  }
+
+  /** `begun` has the orders of the purchases that this batch has begun to pay. */
+  async function pay(order: number, begun: Set<number>): Promise<void> {
     api.sender.checkOpen(signal);
     try {
-      const payout = await payOut(order);
-      await onPayout?.(order, payout);
+      const found = await market.purchase(order);
+      if (found.kind === "found" && needsPayout(order, found.purchase)) {
+        const { orders } = found.purchase;
+        const isBegun = orders.some((each) => begun.has(each));
+        for (const each of orders) begun.add(each);
+        if (!isBegun) await market.payOut(order, provider).then((payout) => onPayout?.(order, payout));
+      }
       waiting.delete(order);
     } catch (error) {
       api.sender.checkOpen(signal);
@@ -115,15 +100,39 @@ export async function runPayouts(
     }
   }
 
-  async function retry(): Promise<void> {
-    const retried = new Set(waiting.keys());
+  /** Batches never overlap, even after an error, so no purchase is paid twice at once. */
+  async function payBatch(orders: readonly number[]): Promise<void> {
+    const [queue, begun] = [new Set(orders).values(), new Set<number>()];
+    const workers = Array.from({ length: purchasesAtOnceMax }, async () => {
+      for (const order of queue) await pay(order, begun);
+    });
+    await Promise.allSettled(workers);
+    await Promise.all(workers);
+  }
+
+  async function findChangedOrders(): Promise<void> {
+    for (const id of (await provider.changedPayments?.()) ?? []) changedPayments.add(id);
+    for (const reference of changedPayments) {
+      for await (const { number } of market.eachOrder({ reference }))
+        if (!waiting.has(number)) waiting.set(number, after);
+      changedPayments.delete(reference);
+    }
+  }
+
+  async function sweep(): Promise<void> {
+    const isRetry = waiting.size > 0;
     try {
-      for (const order of retried) await pay(order);
-      for await (const orders of unfinishedTransfers(market))
-        if (orders[0] !== undefined && !orders.some((order) => retried.has(order))) await pay(orders[0]);
+      await findChangedOrders().catch(recover);
+      // Only a person ends a stop, so one copy is enough to show them what the provider has.
+      const due = (await allRows(market.eachPurchaseInNeed())).filter(
+        (one) =>
+          isPending(one) || isPayable(one) || (!hasSwept && isStopped(one) && one.references.length > 0),
+      );
+      await payBatch([...waiting.keys(), ...firstOrders(due).reverse()]);
+      hasSwept = true;
     } finally {
       if (waiting.size === 0) retryAfter(retryMs);
-      else retryAfter(retried.size > 0 ? 2 * pauseMs : firstRetryMs);
+      else retryAfter(isRetry ? 2 * pauseMs : firstRetryMs);
     }
   }
 
@@ -133,35 +142,34 @@ export async function runPayouts(
     const { changes, next } = reply.changes(
       await api.readCurrent("/changes", { after, limit: pageMax, wait }, { delayMs: 1_000 * wait, signal }),
     );
-    for (const order of new Set(changes.flatMap((change) => orderToCompare(change) ?? []))) await pay(order);
+    // A failed payout has its own claim in the feed, which must not cut its pause short.
+    const news = changes.filter((one) => one.kind !== "book-changed" || !waiting.has(one.book.number));
+    await payBatch(news.flatMap((change) => orderOf(change) ?? []));
     after = next;
   }
 
   async function recover(error: unknown): Promise<undefined> {
-    if (hasStatus(error, 410) && error.next !== undefined) {
-      onError(error);
-      // A restore also drops the claims and outcomes of refunds that it keeps, so all purchases are compared again.
-      after = `${Math.min(start ?? 0, Number(error.next))}`;
-      waiting.clear();
-      return;
-    }
     api.sender.checkOpen(signal);
     // An invalid position and a lacking scope are permanent. A 401 is not: a restore suspends keys until they are resumed.
     if (hasStatus(error, 400) || hasStatus(error, 403)) throw error;
     onError(error);
-    await api.sender.pauseAfterInterruption(signal);
+    if (hasStatus(error, 410) && error.next !== undefined) {
+      [after, retryAtMs, hasSwept] = [error.next, 0, false];
+      for (const order of waiting.keys()) waiting.set(order, after);
+    } else await api.sender.pauseAfterInterruption(signal);
   }
 
   // Before a shop had a program, staff may have paid refunds in another way without recording that.
-  let older: readonly number[] | undefined = stored || start !== undefined ? [] : undefined;
-  while (older === undefined) older = await ordersWithOpenRefunds(market).catch(recover);
+  let listed: readonly Purchase[] | undefined = stored || start !== undefined ? [] : undefined;
+  while (listed === undefined) listed = await allRows(market.eachPurchaseInNeed()).catch(recover);
+  const older = firstOrders(listed.filter(isPayable)).slice(0, namedOrdersMax);
   if (older.length > 0)
     throw new Error(
       `This first run would pay older refunds, including those of order ${older.join(", ")}. Look through Unsettled in the back office, and correct each refund that was paid in another way. Then give runPayouts the option "start: 0".`,
     );
 
   for (;;) {
-    if (performance.now() >= retryAtMs) await retry().catch(recover);
+    if (performance.now() >= retryAtMs) await sweep().catch(recover);
     await payNextPage().catch(recover);
     const [oldest = after] = waiting.values();
     await position.write(oldest);
