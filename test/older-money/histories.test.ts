@@ -1,0 +1,120 @@
+/**
+ * Draws histories of money on the code of 2.0, and replays their log with today's code. `npm run prove` draws 2,000.
+ * A failure names its seed: `BAZAAR_TEST_SEED=SEED node scripts/test.ts test/older-money/histories.test.ts`.
+ */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { testSeed } from "../../scripts/test-seed.ts";
+import { BazaarClient } from "../../src/client/index.ts";
+import { present } from "../../src/lib/assert.ts";
+import { byDepth } from "../../src/lib/depth.test-support.ts";
+import {
+  startWorld,
+  until,
+  type World,
+} from "../../src/processes/frontend/test-support/fake-world.test-support.ts";
+import { checkOutRelease, needsRelease, programPaths } from "../payouts/old-release.ts";
+import { drawOnRelease, type LoggedEntry, stateHashOf } from "./draw-on-release.ts";
+import { assertKeepsDebt, readMoney } from "./kept-money.ts";
+import type { OlderHistory } from "./older-history.ts";
+
+type Drawn = Awaited<ReturnType<typeof drawOnRelease>>;
+
+const [historiesPerSeed, seeds] = [50, byDepth(1, 4, 40)];
+const olderRules = 16;
+
+function replay(market: World["market"], log: readonly LoggedEntry[]): void {
+  for (const { at, commands, replies, stateHash } of log) {
+    market.wallClock = at;
+    assert.deepEqual(market.submit(commands).replies, replies, `the replies at ${market.position}`);
+    assert.equal(stateHashOf(market), stateHash, `the state hash at ${market.position}`);
+  }
+}
+
+async function adoptLatestRules({ market, replicas, events }: World): Promise<void> {
+  market.adoptLatestRules();
+  replicas[0]?.lead(2, 1, true);
+  await until("the rules are known", () => events.filter(({ kind }) => kind === "leader-seen").length > 1);
+}
+
+/** Runs today's program over the purchase, and then again after staff have looked. Returns what has happened. */
+async function payOutAfterUpgrade(world: World, client: BazaarClient, drawn: Drawn, index: number) {
+  const [{ provider }, history] = [drawn, present(drawn.histories[index], "a history")];
+  const dueMinor = (): number => history.dueMinor(...present(drawn.recordedMoney[index], "its money"));
+  const payOut = async (): Promise<string> => {
+    const before = provider.refunds.length;
+    const { outcome } = await client.payOut(history.first, provider.adapter());
+    const made = provider.refunds.slice(before);
+    for (const { payment } of made) assert.ok(history.ownPayments.includes(payment), "a stranger was paid");
+    assert.ok(made.length === 0 || dueMinor() >= 0, `${JSON.stringify(made)} is ${-dueMinor()} too much`);
+    return made.length > 0 ? "refunded" : outcome;
+  };
+  const first = await payOut();
+  provider.deliverDelayedRequests(history.ownPayments);
+  const path = `/orders/${history.first}/purchase`;
+  const { version, balance } = (await (await fetch(world.url + path)).json()).data;
+  if (balance.stop === undefined) {
+    assert.notEqual(await payOut(), "refunded", "a second run pays nothing");
+    return [`first run ${first}`];
+  }
+  assert.equal((await world.post(`${path}/resume`, { version })).status, 200);
+  return [`first run ${first}`, `resumed run ${await payOut()}`];
+}
+
+async function checkUpgrade(drawn: Drawn, seed: number, met: Set<string>): Promise<void> {
+  const { log, histories, answers } = drawn;
+  const world = await startWorld({ rules: olderRules, prepare: ({ market }) => replay(market, log) });
+  const client = new BazaarClient({ url: world.url });
+  const firstOrders = histories.map(({ first }) => first);
+  try {
+    const today = await readMoney(world.url, firstOrders);
+    assert.deepEqual(today.cashBook, answers.cashBook);
+    await adoptLatestRules(world);
+    assert.deepEqual(await readMoney(world.url, firstOrders), today, "the newer rules show the same");
+
+    const failures: string[] = [];
+    for (const [i, history] of histories.entries()) {
+      const [older, now] = [answers, today].map(({ purchases }) => purchases[i]);
+      try {
+        met.add(assertKeepsDebt(present(older, "a purchase"), present(now, "a purchase")));
+        for (const run of await payOutAfterUpgrade(world, client, drawn, i)) met.add(run);
+      } catch (error) {
+        failures.push(describeFailure(seed, history, error, older, now));
+      }
+      for (const step of history.steps) met.add(step.slice(0, step.indexOf(":")));
+    }
+    assert.ok(failures.length === 0, failures.join("\n\n"));
+    assert.deepEqual((await readMoney(world.url, [])).cashBook, answers.cashBook, "copies book no cash");
+  } finally {
+    client.close();
+    await world.close();
+  }
+}
+
+const describeFailure = (seed: number, { name, steps }: OlderHistory, error: unknown, ...shown: unknown[]) =>
+  [`seed ${seed}, ${name}: ${error}`, ...steps, ...shown.map((each) => JSON.stringify(each))].join("\n  ");
+
+const expectedCases = [
+  ...["statement", "partial statement", "money in", "money out", "corrected amount", "corrected method"],
+  ...["refund", "corrected refund", "return", "exchange", "cancellation", "erasure"],
+  ...["payout done", "payout failed", "payout delayed", "late failure", "mark", "settlement"],
+  ...["owed by nobody", "owed by buyer", "owed by shop", "unconfirmed card refund"],
+  ...["unknown balance", "transfer under way", "first run refunded", "resumed run refunded"],
+];
+
+test(
+  "histories of 2.0 keep their state hashes, cash book and debts, and today's program pays nobody twice",
+  needsRelease("2.0"),
+  async (t) => {
+    const [release, met] = [checkOutRelease(t, "2.0", programPaths), new Set<string>()];
+    for (let seed = testSeed; seed < testSeed + seeds; seed++)
+      await t.test(`seed ${seed}`, async () =>
+        checkUpgrade(await drawOnRelease(release, seed, historiesPerSeed), seed, met),
+      );
+    if (seeds > 1)
+      assert.deepEqual(
+        expectedCases.filter((each) => !met.has(each)),
+        [],
+      );
+  },
+);
