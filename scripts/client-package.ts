@@ -1,6 +1,6 @@
 /**
  * `client-package.ts DIRECTORY`: adds to the build in DIRECTORY what projects that import Bazaar need. These are
- * CommonJS versions of the client and of `bazaar/testing`, which Jest needs by default, and the separate package
+ * CommonJS versions of the client, `bazaar/stripe` and `bazaar/testing`, which Jest needs by default, and the separate package
  * `bazaar-client` in DIRECTORY/client.
  */
 import { cpSync, globSync, readFileSync, writeFileSync } from "node:fs";
@@ -41,6 +41,7 @@ for (const path of globSync("src/**/*.d.ts", { cwd: built })) {
 }
 writeFileSync(join(commonjsDirectory, "package.json"), '{ "type": "commonjs" }\n');
 await bundleAsCommonjs("src/client/index");
+await bundleAsCommonjs("src/client/stripe");
 // `bazaar/testing` locates the market's executable from `import.meta.url`, so set that to the ES module's URL.
 await bundleAsCommonjs("src/test-market/index", {
   define: { "import.meta.url": "esModuleUrl" },
@@ -67,10 +68,10 @@ writeFileSync(
   clientGuide.replace(/\[([^[\]]+)\]\([\w./-]+\.md(#[\w-]+)?\)/g, "$1"),
 );
 
-const exportConditions = Object.entries(manifest.exports["."]).map(([name, path]) => [
-  name,
-  path.replace("/dist", ""),
-]);
+const conditionsOf = (entry: "." | "./stripe"): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    Object.entries(manifest.exports[entry]).map(([name, path]) => [name, path.replace("/dist", "")]),
+  );
 const clientManifest = {
   name: "bazaar-client",
   version: manifest.version,
@@ -83,7 +84,11 @@ const clientManifest = {
   // `main` and `types` are for older tools that do not read `exports`.
   main: "./commonjs/src/client/index.js",
   types: "./src/client/index.d.ts",
-  exports: { ".": Object.fromEntries(exportConditions), "./package.json": "./package.json" },
+  exports: {
+    ".": conditionsOf("."),
+    "./stripe": conditionsOf("./stripe"),
+    "./package.json": "./package.json",
+  },
 };
 writeFileSync(
   join(clientPackageDirectory, "package.json"),

@@ -3,7 +3,7 @@ export { BazaarClient } from "./client.ts";
 export { ClientFailure, type ClientFailureCode } from "./failure.ts";
 export type * from "./options.ts";
 export type * from "./order-types.ts";
-export type { PaymentProvider, Payout, ProviderPayment, ProviderRefund } from "./pay-out.ts";
+export type * from "./payout-types.ts";
 export { isRefused, type RefusalReason, type RefusedFor } from "./refusals.ts";
 export type * from "./sale-types.ts";
 export { type BuyerTokenOptions, signBuyerToken } from "./sign-buyer-token.ts";

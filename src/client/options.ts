@@ -1,7 +1,7 @@
 /** The options of the client. */
 import type { Random } from "../lib/random.ts";
 import type { ClockNs } from "./clock.ts";
-import type { Payout } from "./pay-out.ts";
+import type { Payout } from "./payout-types.ts";
 
 /**
  * The consistency of reads.

@@ -9,7 +9,8 @@ import type { BazaarClient } from "./client.ts";
 import { ClientFailure } from "./failure.ts";
 import type { RunPayoutsOptions } from "./options.ts";
 import type { Purchase } from "./order-types.ts";
-import { checkProvider, isPayable, type PaymentProvider } from "./pay-out.ts";
+import { checkProvider, isPayable } from "./pay-out.ts";
+import type { PaymentProvider } from "./payout-types.ts";
 import * as reply from "./replies.ts";
 import type { Requester } from "./requester.ts";
 import { allRows, changeWaitSeconds, pageMax } from "./results.ts";
@@ -128,7 +129,7 @@ export async function runPayouts(
         (one) =>
           isPending(one) || isPayable(one) || (!hasSwept && isStopped(one) && one.references.length > 0),
       );
-      await payBatch([...waiting.keys(), ...firstOrders(due).reverse()]);
+      await payBatch([...firstOrders(due).reverse(), ...waiting.keys()]);
       hasSwept = true;
     } finally {
       if (waiting.size === 0) retryAfter(retryMs);

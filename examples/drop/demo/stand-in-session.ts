@@ -17,8 +17,8 @@ export interface Refund {
   readonly payment_intent: string;
   readonly amount: number;
   readonly currency: string;
-  status: "pending" | "succeeded" | "failed";
-  metadata?: { readonly acknowledged: string | null };
+  status: "pending" | "requires_action" | "succeeded" | "failed";
+  readonly metadata?: Readonly<Record<string, string>>;
 }
 
 export interface Session {
@@ -73,6 +73,14 @@ export function netBalanceMinor(sessions: readonly Session[]): number {
   );
 }
 
+/** Collects the form fields `prefix[NAME]` by their names. */
+export const parseFormMap = (form: URLSearchParams, prefix: string): Record<string, string> =>
+  Object.fromEntries(
+    [...form]
+      .filter(([name]) => name.startsWith(`${prefix}[`))
+      .map(([name, value]) => [name.slice(prefix.length + 1, -1), value]),
+  );
+
 /**
  * Creates a session from the form fields of `POST /v1/checkout/sessions`. Throws if a field is missing or out of range.
  */
@@ -94,12 +102,6 @@ export function parseSessionForm(form: URLSearchParams, id: string, payment: str
     names.push(field(`${price}[product_data][name]`));
     amount += Number(field(`${price}[unit_amount]`)) * Number(field(`line_items[${i}][quantity]`));
   }
-  const map = (prefix: string): Record<string, string> =>
-    Object.fromEntries(
-      [...form]
-        .filter(([name]) => name.startsWith(`${prefix}[`))
-        .map(([name, value]) => [name.slice(prefix.length + 1, -1), value]),
-    );
   return {
     id,
     payment,
@@ -109,8 +111,8 @@ export function parseSessionForm(form: URLSearchParams, id: string, payment: str
     takesCode: form.get("allow_promotion_codes") === "true",
     takesAddress: form.has("shipping_address_collection[allowed_countries][0]"),
     currency: field("line_items[0][price_data][currency]"),
-    metadata: map("metadata"),
-    paymentMetadata: map("payment_intent_data[metadata]"),
+    metadata: parseFormMap(form, "metadata"),
+    paymentMetadata: parseFormMap(form, "payment_intent_data[metadata]"),
     successUrl: field("success_url"),
     cancelUrl: field("cancel_url"),
     expiresAtMs,

@@ -15,6 +15,7 @@ import {
   type Callback,
   isRefundable,
   netBalanceMinor,
+  parseFormMap,
   parseSessionForm,
   type Refund,
   type Session,
@@ -64,6 +65,8 @@ export class StripeStandIn {
   readonly secretKey = newId("sk_test");
   readonly webhookSecret = newId("whsec");
   readonly sessions = new Map<string, Session>();
+  /** All events, oldest first. `created` is in seconds. */
+  readonly events: { readonly type: string; created: number }[] = [];
   /** Callbacks are delivered only after this promise resolves. Tests replace it to delay them. */
   callbackDelay: Promise<unknown> = Promise.resolve();
   /** The stored replies to refund requests, by idempotency key, even a 500. The real Stripe may forget them after a day. */
@@ -130,10 +133,11 @@ export class StripeStandIn {
         );
       case "GET /v1/refunds/":
         return objectOrNotFound(all.flatMap(({ refunds }) => refunds).find((one) => one.id === id));
-      case "POST /v1/refunds/": {
-        const refund = all.flatMap(({ refunds }) => refunds).find((one) => one.id === id);
-        if (refund) refund.metadata = { acknowledged: form.get("metadata[acknowledged]") };
-        return objectOrNotFound(refund);
+      case "GET /v1/events": {
+        const [types, since] = [Object.values(parseFormMap(form, "types")), Number(form.get("created[gte]"))];
+        return listReply(
+          this.events.filter((one) => types.includes(one.type) && one.created >= since).reverse(),
+        );
       }
       default:
     }
@@ -165,7 +169,7 @@ export class StripeStandIn {
       case "POST /v1/refunds": {
         const first = this.refundRepliesByKey.get(key) ?? {
           request: `${form}`,
-          reply: this.#createRefund(session, Number(form.get("amount"))),
+          reply: this.#createRefund(session, Number(form.get("amount")), parseFormMap(form, "metadata")),
         };
         this.refundRepliesByKey.set(key, first);
         const error = { type: "idempotency_error", message: "This key was used with other parameters." };
@@ -190,7 +194,7 @@ export class StripeStandIn {
     return jsonReply({ ...toStripeSession(session), url: `${this.url}/pay/${session.id}` });
   }
 
-  #createRefund(session: Session, amount: number): Reply {
+  #createRefund(session: Session, amount: number, metadata: Record<string, string>): Reply {
     const { payment, currency, nextRefund: status } = session;
     if (session.serverError === "before") return serverErrorReply;
     if (status === "refused" || !isRefundable(session))
@@ -202,16 +206,24 @@ export class StripeStandIn {
         "amount_too_large",
         `Only ${left} minor units of ${payment} are left to refund.`,
       );
-    const refund = { id: newId("re"), object: "refund", payment_intent: payment, amount, currency, status };
+    const refund = {
+      id: newId("re"),
+      object: "refund",
+      payment_intent: payment,
+      amount,
+      currency,
+      status,
+      metadata,
+    };
     session.refunds.push(refund);
     if (amount === left && status === "succeeded") session.state = "refunded";
     this.#sendEvent(session, "refund.created", refund);
     return session.serverError === "after" ? serverErrorReply : jsonReply(refund);
   }
 
-  /** Moves all pending refunds of a payment to the final `status`, as the buyer's bank would, and notifies the shop. */
-  endRefunds(session: Session, status: Refund["status"]): void {
-    for (const refund of session.refunds.filter((one) => one.status === "pending")) {
+  /** Moves a payment's refunds from the status `from` to `status`, as the buyer's bank would, and notifies the shop. */
+  endRefunds(session: Session, status: Refund["status"], from: Refund["status"] = "pending"): void {
+    for (const refund of session.refunds.filter((one) => one.status === from)) {
       refund.status = status;
       this.#sendEvent(session, status === "failed" ? "refund.failed" : "refund.updated", refund);
     }
@@ -244,7 +256,9 @@ export class StripeStandIn {
   }
 
   #sendEvent(session: Session, type: Stripe.Event.Type, object = toStripeSession(session)): void {
-    const event = { id: newId("evt"), object: "event", type, data: { object } };
+    const created = Math.floor(Date.now() / 1_000);
+    const event = { id: newId("evt"), object: "event", type, created, data: { object: { ...object } } };
+    this.events.push(event);
     const callback = { payload: JSON.stringify(event), sent: 0, accepted: 0 };
     session.callbacks.push(callback);
     void this.#deliverCallback(callback);

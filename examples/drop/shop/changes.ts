@@ -9,7 +9,7 @@ import { startExchangeCheckout } from "./checkout.ts";
 import { formatMoney } from "./currency.ts";
 import { expireSessions } from "./open-sessions.ts";
 import { positionFile } from "./position-file.ts";
-import { exchangePaymentNotes, loadDifference, loadOrders } from "./purchase.ts";
+import { debitNotes, loadDifference, loadOrder } from "./purchase.ts";
 import { settings } from "./settings.ts";
 
 const retryDelayMs = 2_000;
@@ -38,7 +38,7 @@ async function buildPaymentRequestText(market: BazaarClient, number: number): Pr
 
 async function askToPayAgain(market: BazaarClient, number: number): Promise<void> {
   const request = await buildPaymentRequestText(market, number);
-  if (request) mail((await loadOrders(market, number))[0]?.customer, `your payment has failed; ${request}`);
+  if (request) mail((await loadOrder(market, number))?.customer, `your payment has failed; ${request}`);
 }
 
 async function handleChange(market: BazaarClient, change: Change): Promise<void> {
@@ -60,7 +60,7 @@ async function handleChange(market: BazaarClient, change: Change): Promise<void>
     }
     case "order-changed": {
       const { number, metadata } = change.changed;
-      if (Object.values(metadata).includes(exchangePaymentNotes.failed)) await askToPayAgain(market, number);
+      if (Object.values(metadata).includes(debitNotes.failed)) await askToPayAgain(market, number);
       break;
     }
     default:

@@ -3,12 +3,12 @@
  * stores nothing: the Stripe session records its hold, and the order records its payment. So every function is safe to
  * run again, in any sequence and in any process.
  */
-import type { Adjustment, BazaarClient, Order, Payment } from "bazaar";
+import { type Adjustment, type BazaarClient, isRefused, type Order, type Payment } from "bazaar";
 import type Stripe from "stripe";
 import { vatPercent } from "./checkout.ts";
 import { expireSessions, forgetSession } from "./open-sessions.ts";
-import { payOut } from "./payouts.ts";
-import { exchangePaymentNotes, hasOrHadReference, paymentState } from "./purchase.ts";
+import { provider } from "./payouts.ts";
+import { debitNotes, hasOrHadReference, loadPurchase, paymentState } from "./purchase.ts";
 import {
   listRefunds,
   type RefundOutcome,
@@ -53,29 +53,19 @@ export async function handleStripeCallback(
     case "checkout.session.async_payment_failed":
       await settleSession(market, event.data.object.id);
       break;
+    case "refund.created":
     case "refund.updated":
     case "refund.failed": {
       const made = await stripe.refunds.retrieve(event.data.object.id);
-      if (!made.metadata?.acknowledged) reportRefund(made, made.id);
-      await comparePayment(market, made.payment_intent);
+      reportRefund(made, made.id);
+      // The payout program would notice this too, but up to a minute later.
+      for (const { number } of (await market.orders({ reference: `${made.payment_intent}` })).orders)
+        await market.payOut(number, provider);
       break;
     }
-    case "refund.created":
-    case "charge.dispute.closed":
-      await comparePayment(market, event.data.object.payment_intent);
-      break;
     default:
   }
   return true;
-}
-
-/** Compares every purchase that names a payment that has changed at Stripe. */
-async function comparePayment(market: BazaarClient, payment: Stripe.Refund["payment_intent"]): Promise<void> {
-  if (typeof payment !== "string") return;
-  const { metadata } = await stripe.paymentIntents.retrieve(payment);
-  const reference = metadata.differenceOf ?? payment;
-  for (const order of (await market.orders({ reference })).orders)
-    if (hasOrHadReference(order, reference)) await payOut(market, order.number);
 }
 
 /**
@@ -181,10 +171,7 @@ async function orderOrRefund(
   return grandTotalMinor === 0 ? "gone" : await refund(reference, grandTotalMinor, key, settled.cause);
 }
 
-/**
- * In an exchange, the buyer may pay a price difference. This records the state of that payment in the original order's
- * metadata. If the payment turns out not to be owed, it is refunded.
- */
+/** Records the price difference that a buyer has paid for an exchange, or notes a bank debit that has not arrived. */
 async function recordExchangePayment(
   market: BazaarClient,
   reference: string,
@@ -192,16 +179,42 @@ async function recordExchangePayment(
 ): Promise<PaymentOutcome> {
   const { id } = payment;
   const state = paymentState(payment);
-  const metadata = { [id]: exchangePaymentNotes[state] };
-  const notRecorded = `settle payment ${id} by hand, because it could not be recorded on the original order`;
   const first = await findOrderByPayment(market, reference);
-  if (first === undefined) throw new Error(`${notRecorded}: no order has the reference ${reference}`);
-  if (first.metadata?.[id] !== metadata[id]) {
-    if (state !== "failed") expireSessions(reference);
-    const noted = await market.changeOrder(first.number, { metadata }, `${state}-${id}`);
-    if (noted.kind === "refused") throw new Error(`${notRecorded}: ${noted.message}`);
+  if (first === undefined) throw notRecorded(id, `no order has the reference ${reference}`);
+  if (state === "paid") await addPayment(market, first.number, payment);
+  const note = state === "paid" ? undefined : debitNotes[state];
+  if (first.metadata?.[id] !== note) {
+    if (state === "pending") expireSessions(reference);
+    const noted = await market.changeOrder(
+      first.number,
+      { metadata: { [id]: note ?? null } },
+      `${state}-${id}`,
+    );
+    if (noted.kind === "refused") throw notRecorded(id, noted.message);
   }
-  // This also runs for a payment that is noted already, because the callback that noted it may have failed here.
-  await payOut(market, first.number);
   return state === "paid" ? "ordered" : state;
+}
+
+const notRecorded = (payment: string, why: string): Error =>
+  new Error(`settle payment ${payment} by hand, because it could not be recorded: ${why}`);
+
+/** Adds a payment to an order's purchase. What the buyer no longer owed of it is refunded by the payout program. */
+async function addPayment(
+  market: BazaarClient,
+  number: number,
+  payment: Stripe.PaymentIntent,
+): Promise<void> {
+  const { id, amount_received: amountMinor, metadata } = payment;
+  const before = await loadPurchase(market, number);
+  if (before.movements.some(({ reference }) => reference === id)) return;
+  expireSessions(metadata.differenceOf ?? "");
+  const movement = { amountMinor, method: "provider", reference: id, overpaid: true } as const;
+  const recorded = await market.recordMovement(before.orders.at(-1) ?? number, movement);
+  // Stripe may deliver a callback twice at once.
+  if (isRefused(recorded, "movement-refused") && recorded.obstacle === "payment-recorded") return;
+  if (recorded.kind === "refused") throw notRecorded(id, recorded.message);
+  // Stripe has confirmed that this payment is for this purchase, so nobody needs to look at an excess.
+  const { balance, version } = await loadPurchase(market, number);
+  if (balance.stop === "overpaid" && before.balance.stop === undefined)
+    await market.resumePurchase(number, { version });
 }

@@ -1,30 +1,26 @@
 /**
- * Finds the orders of a purchase (an order and its exchanges), and what the buyer has yet to pay for the exchanges.
+ * Finds what the buyer has yet to pay for the exchanges of a purchase (an order and its exchanges).
  *
  * The shop treats the rarer cases of such a price difference as follows:
  * - While a bank debit is under way, the original order's metadata shows it as pending, and the buyer cannot pay again.
  *   If the debit fails, the shop again mails the buyer a link to pay.
  * - If the difference is below Stripe's minimum, the shop prints `not collected`, and sends no payment link.
- * - If staff mark the difference as paid outside Stripe, the shop neither collects nor refunds it.
- * - If the buyer returns the new goods without having paid the difference, the shop refunds only what was really paid.
- *   The back office asks staff to mark the difference as unpaid, or to say how it was paid.
+ * - If staff say that the difference was paid outside Stripe, they also collect any rest of it.
  */
-import type { BazaarClient, Order } from "bazaar";
+import type { BazaarClient, Order, Purchase } from "bazaar";
 import type Stripe from "stripe";
-import { stripe } from "./stripe.ts";
-import { stripeProvider } from "./stripe-provider.ts";
+import { isPermanentError, stripe } from "./stripe.ts";
 
-/** The texts that record the state of an exchange's payment in the original order's metadata. */
-export const exchangePaymentNotes = {
+/** The texts that note a bank debit for an exchange in the original order's metadata, until its money arrives. */
+export const debitNotes = {
   pending: "pending for an exchange",
-  paid: "paid for an exchange",
   failed: "failed for an exchange",
 } as const;
 
 /**
  * Classifies the payment of a completed Checkout session as paid, failed or pending. A bank debit is pending for days.
  */
-export function paymentState({ status }: Stripe.PaymentIntent): keyof typeof exchangePaymentNotes {
+export function paymentState({ status }: Stripe.PaymentIntent): "paid" | keyof typeof debitNotes {
   if (status === "succeeded") return "paid";
   return status === "requires_payment_method" || status === "canceled" ? "failed" : "pending";
 }
@@ -37,12 +33,15 @@ export interface Difference {
   readonly dueMinor: number;
 }
 
-/** Loads the orders of the purchase that an order belongs to, oldest first. */
-export async function loadOrders(market: BazaarClient, number: number): Promise<Order[]> {
+export async function loadOrder(market: BazaarClient, number: number): Promise<Order | undefined> {
+  const found = await market.orderByNumber(number);
+  return found.kind === "found" ? found.order : undefined;
+}
+
+export async function loadPurchase(market: BazaarClient, number: number): Promise<Purchase> {
   const found = await market.purchase(number);
-  const numbers = found.kind === "found" ? found.purchase.orders : [];
-  const results = await Promise.all(numbers.map((each) => market.orderByNumber(each)));
-  return results.flatMap((result) => (result.kind === "found" ? result.order : []));
+  if (found.kind !== "found") throw new Error(`The market has no order ${number}.`);
+  return found.purchase;
 }
 
 /**
@@ -54,30 +53,30 @@ export const hasOrHadReference = (order: Order, id: string | undefined): boolean
 
 const sum = (amounts: readonly number[]): number => amounts.reduce((a, b) => a + b, 0);
 
-/**
- * Returns what the shop's link should collect for the exchanges of an order's purchase, or `undefined` if that is
- * unknown. The purchase's `balance` cannot say that, because only Stripe knows these payments.
- */
+/** Sums the noted bank debits that are still under way. Buyers can set metadata too, so Stripe must confirm each. */
+async function sumPendingDebits({ metadata = {} }: Order): Promise<number> {
+  let pendingMinor = 0;
+  for (const id of Object.keys(metadata).filter((key) => metadata[key] === debitNotes.pending)) {
+    const payment = await stripe.paymentIntents.retrieve(id).catch((error: unknown) => {
+      if (!isPermanentError(error)) throw error;
+    });
+    if (payment && paymentState(payment) === "pending") pendingMinor += payment.amount;
+  }
+  return pendingMinor;
+}
+
+/** Returns what the shop's link should collect for the exchanges of an order's purchase, or `undefined` if staff must. */
 export async function loadDifference(market: BazaarClient, number: number): Promise<Difference | undefined> {
-  const [[first], found] = [await loadOrders(market, number), await market.purchase(number)];
+  const found = await market.purchase(number);
   if (found.kind !== "found") return undefined;
-  const payments = await stripeProvider(stripe, market).payments(found.purchase);
-  const { providerBalanceMinor: balance, references, payments: charges = [] } = found.purchase;
-  // A payment for the difference finds its purchase by the first reference. Without one, staff must collect it.
-  if (first?.reference === undefined || payments === undefined || balance === undefined) return undefined;
-  const refunded = sum(
-    payments.flatMap(({ refunds }) => refunds.map((one) => (one.failed ? 0 : one.amountMinor))),
-  );
-  const lacking = balance + refunded - sum(payments.map(({ receivedMinor }) => receivedMinor));
-  // Stripe also lacks what was refunded by mistake, but the shop asks for no more than the exchanges cost.
-  // Staff collect a difference for which they have said how it is paid, also if they said "not yet".
+  const { orders, balance, payments } = found.purchase;
+  const first = await loadOrder(market, orders[0] ?? number);
+  // A payment for the difference finds its purchase by the first reference.
+  if (first?.reference === undefined || balance.unverified) return undefined;
+  // The buyer also owes what was refunded by mistake, but the shop asks for no more than the exchanges cost.
   const differences = sum(
-    charges.map(({ paid, amountMinor }) => (paid === "unstated" ? Math.max(0, amountMinor) : 0)),
+    payments.slice(1).map((one) => (one.paid === "unpaid" ? (one.unpaidMinor ?? 0) : 0)),
   );
-  const paidByLink = sum(payments.map((one) => (references.includes(one.id) ? 0 : one.receivedMinor)));
-  const pending = sum(
-    payments.map(({ intent }) => (intent && paymentState(intent) === "pending" ? intent.amount : 0)),
-  );
-  const unpaidMinor = Math.max(0, Math.min(lacking, differences - paidByLink));
-  return { first, unpaidMinor, dueMinor: Math.max(0, unpaidMinor - pending) };
+  const unpaidMinor = Math.min(balance.owedBy === "buyer" ? (balance.amountMinor ?? 0) : 0, differences);
+  return { first, unpaidMinor, dueMinor: Math.max(0, unpaidMinor - (await sumPendingDebits(first))) };
 }
