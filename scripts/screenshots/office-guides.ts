@@ -72,7 +72,7 @@ export const officeUnpaid: Scene = async (browser, cleanup) => {
   await field(page, "Paid").selectOption("not yet");
   await (await review(page, "Create order")).click();
   await page.getByRole("button", { name: "Record money" }).waitFor();
-  return await screenshotDownTo(page.locator(".columns", { hasText: "Edit payment" }));
+  return await screenshotDownTo(page.locator(".columns", { hasText: "Subtotal" }));
 };
 
 export const officeRefund: Scene = async (browser, cleanup) => {

@@ -16,27 +16,11 @@ export interface ApiError {
 /** The facts that the wordings use. Each reason has only some. */
 type Facts = Partial<
   Record<
-    | "name"
-    | "location"
-    | "why"
-    | "by"
-    | "availableFrom"
-    | "availableUntil"
-    | "field"
-    | "obstacle"
-    | "delivery",
+    "name" | "location" | "why" | "by" | "availableFrom" | "availableUntil" | "field" | "delivery",
     string
   > &
     Record<
-      | "order"
-      | "requested"
-      | "available"
-      | "held"
-      | "committed"
-      | "minimum"
-      | "maximum"
-      | "availableMinor"
-      | "units",
+      "order" | "requested" | "available" | "held" | "committed" | "minimum" | "maximum" | "units",
       number
     >
 >;
@@ -109,15 +93,6 @@ const wordingsByReason: Readonly<
 > = {
   malformed: rangeText,
   "period-reversed": "The sale would end before it begins. Correct one of its two times.",
-  "movement-refused": ({ availableMinor = 0 }, money) =>
-    money && `The amount can be at most ${money(availableMinor)}, because other payments cover the rest.`,
-  "payment-not-applicable": ({ obstacle }) =>
-    ({
-      "exceeds-charge":
-        "The amount is more than this order costs. If the payment is also for an exchange's order, enter each order's share on that order.",
-      "has-movements":
-        "This order has money that was entered with “Record money”, so enter further money there.",
-    })[obstacle ?? ""],
   "field-required": ({ field }) =>
     field === "location"
       ? "These goods were shipped from several locations. Under “Restock”, choose where the returned units are now."
@@ -141,7 +116,7 @@ const wordingsByReason: Readonly<
   "invalid-token": apiKeyRefusedMessage,
   "difference-changed": "The amounts have changed meanwhile, so nothing was exchanged. Review them again.",
   "purchase-changed":
-    "This purchase has had a refund, an exchange, a correction or a payout meanwhile, so this was not saved. Close the dialog, and check its figures.",
+    "This order's money has changed meanwhile, so this was not saved. Close the dialog, and check its figures.",
   "hold-changed":
     "The hold has changed since you opened this dialog. Nothing was saved. Close the dialog to see what it is now.",
   "stock-changed": "The stock has changed since you opened this dialog. Close it, and count again.",

@@ -1,5 +1,5 @@
 /**
- * The dialog that erases a customer's personal data. It shows the unshipped orders and unpaid refunds for which the market
+ * The dialog that erases a customer's personal data. It shows the unshipped orders and the debts for which the market
  * refuses that, unless the user insists.
  */
 import type { JSX } from "preact";
@@ -60,7 +60,7 @@ function OtherSpellings({ customer }: { readonly customer: string }): JSX.Elemen
 }
 
 const ForceField = (): JSX.Element => (
-  <Field label="Erase even if an order is not shipped, or a refund is unpaid" name="force" type="checkbox" />
+  <Field label="Erase even if an order is not shipped, or money is owed" name="force" type="checkbox" />
 );
 
 export function EraseCustomer({ order }: { readonly order: Api["Order"] }): JSX.Element {

@@ -1,24 +1,17 @@
 /** The dialog that exchanges units of an order for other items. It shows the price difference before saving. */
+
 import type { JSX } from "preact";
 import { useAsyncData } from "../shared/market-data.ts";
 import { previewExchange, proposeTaxes, readBoughtLines, returnedAmounts } from "./exchange-quote.ts";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
-import { balanceSentence, unstatedOrder } from "./money-needs.ts";
-import { MovementReferenceField } from "./movement-dialog.tsx";
+import { MovementReferenceField, wayLabels } from "./money-dialog.tsx";
 import { type Api, type OrderProps, useApiGet, useOffice } from "./office.ts";
-import { sharedPaymentWarning, wayLabels } from "./payment.tsx";
 import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
 import { originsOf, toPricedLines } from "./refund-preview.ts";
 import { ReturnFields, returnedLines, returnRequestBody } from "./returns.tsx";
-import { Afterwards, checkHandOver, prepare, RefundSummary, readBalanceSentence } from "./review.tsx";
+import { Afterwards, prepare, RefundSummary, readBalanceSentence } from "./review.tsx";
 import { recordedTaxes } from "./tax-rates.ts";
-
-const differenceOptions = Object.entries({
-  "": "Choose …",
-  ...wayLabels,
-  unstated: "my shop's program collects it",
-}).filter(([way]) => way !== "elsewhere");
 
 function NewUnitsFields({ order }: OrderProps): JSX.Element {
   const { request, caller } = useOffice();
@@ -52,8 +45,9 @@ function NewUnitsFields({ order }: OrderProps): JSX.Element {
       <Field
         label="Difference paid"
         name="paid"
-        options={differenceOptions}
-        hint="Needed if the new items cost more, or if you hand over cash. Choose “not yet” until the money has arrived."
+        value="unpaid"
+        options={Object.entries(wayLabels)}
+        hint="Leave “not yet” until the money has arrived, or if the buyer gets the difference back later"
       />
       {values.paid === "provider" && (
         <Field label="Payment's id" name="reference" hint="If the new items cost more" />
@@ -77,17 +71,7 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
     );
     const { differenceMinor: difference, offer, from } = body;
     const { balance } = shown.quote;
-    if (difference > 0 && (values.paid === "" || (values.paid === "provider" && !values.reference)))
-      throw new Error(
-        `The new items cost ${money(difference)} more. ${values.paid ? "Enter the payment's id." : "Choose how that difference is paid."}`,
-      );
-    const { data: purchase } = await office.request<Api["Purchase"]>(
-      "GET",
-      `orders/${order.number}/purchase`,
-    );
     const method = body.paid === "elsewhere" && wayLabels[values.paid as keyof typeof wayLabels];
-    if (method && difference < 0) checkHandOver(balance, money);
-    const sharing = await sharedPaymentWarning(office, values.reference, order.number);
     return {
       summary: (
         <>
@@ -96,21 +80,15 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
           {method && <p>This records that the whole difference changes hands {method}.</p>}
           {offer && <p>This uses the customer's offer from the waiting list.</p>}
           {from && <p>New units that lie on a shelf come from {from}.</p>}
-          {sharing || <Afterwards sentence={balanceSentence({ ...purchase, balance }, money)} />}
+          <Afterwards balance={balance} />
         </>
       ),
       async run() {
         const placed = await save();
         const owed = await readBalanceSentence(office, placed.number);
         go(`/orders/${placed.number}`);
-        // The balance counts a difference in cash as paid already. Without one, the buyer may never have paid.
-        const amount = money(-difference);
-        const handOver =
-          method && difference < 0
-            ? unstatedOrder(purchase) === undefined
-              ? ` Pay the customer ${amount} ${method}, unless you already have.`
-              : ` It is recorded that the customer got ${amount} from you.`
-            : "";
+        // The balance counts a difference in cash as paid already.
+        const handOver = method && difference < 0 ? ` Now pay ${money(-difference)} ${method}.` : "";
         return `Exchanged for order #${placed.number}.${handOver} ${handOver && owed ? `Afterwards: ${owed}` : owed}`;
       },
     };

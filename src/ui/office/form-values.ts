@@ -36,9 +36,12 @@ export const markFromForm = (values: FormValues): { readonly paidElsewhere?: boo
     ? {}
     : { paidElsewhere: values.paidBack !== "", ...movementFromForm(values.paidBack, values) };
 
-/** How a new order or an exchange's difference is paid. A payment at the provider is stated by its `reference` alone. */
+/**
+ * How a new order or an exchange's difference is paid. A payment at the provider is stated by its `reference` alone,
+ * and a payment in parts by the movements that follow.
+ */
 export function paymentFromForm(values: FormValues): { readonly paid?: "elsewhere" | "unpaid" } {
-  if (values.paid === "unpaid") return { paid: "unpaid" };
+  if (values.paid === "unpaid" || values.paid === "parts") return { paid: "unpaid" };
   const described = movementFromForm(values.paid, values);
   return described.movement ? { paid: "elsewhere", ...described } : {};
 }

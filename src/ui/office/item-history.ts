@@ -20,6 +20,15 @@ export interface FeedChange {
     readonly amountMinor?: number;
   };
   readonly moved?: Readonly<{ amountMinor: number; correction?: boolean; formerMethod?: string }>;
+  readonly book?: Readonly<{
+    movements?: readonly Pick<
+      Api["Purchase"]["movements"][number],
+      "amountMinor" | "state" | "reference" | "takesBack"
+    >[];
+    states?: readonly Readonly<{ state: string }>[];
+    stop?: string;
+    resumed?: boolean;
+  }>;
   readonly movement?: Readonly<{ method: "cash" | "bank" | "chargeback"; reference?: string }>;
   readonly item?: Api["Item"];
   readonly formerPriceMinor?: number;

@@ -1,13 +1,48 @@
 /** The dialog in which staff enter an order by hand. It shows the amounts for review before placing the order. */
+
 import type { JSX } from "preact";
-import { type FormValues, paymentFromForm } from "./form-values.ts";
+import { type FormValues, parseAmountField, paymentFromForm } from "./form-values.ts";
 import { DialogButton, Field, LocationField, type PreparedChange } from "./forms.tsx";
-import { balanceSentence } from "./money-needs.ts";
+import { movementRow, type NewMovement, PaidFields, wayLabels } from "./money-dialog.tsx";
 import { type Api, type Office, type Order, useApiGet, useOffice } from "./office.ts";
-import { PaidFields, sharedPaymentWarning, wayLabels } from "./payment.tsx";
+import { Receipt } from "./pieces.tsx";
 import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
 import { computeAdjustments, lookUpEnteredLines, purchaseRequestBody, readQuote } from "./quote.ts";
-import { Afterwards, prepare, readBalanceSentence } from "./review.tsx";
+import { Afterwards, moneyAdvice, prepare, readBalanceSentence, recordMovements } from "./review.tsx";
+
+const ways = { ...wayLabels, parts: "partly by card, and partly in cash" };
+
+function PartFields(): JSX.Element | false {
+  return (
+    useFormValues().paid === "parts" && (
+      <>
+        <Field label="Amount by card" name="byCard" required />
+        <Field label="Payment's id" name="cardReference" required />
+        <Field
+          label="Amount in cash"
+          name="inCash"
+          hint="Without the change. Leave it empty if the rest comes later."
+        />
+      </>
+    )
+  );
+}
+
+/** The card comes first, so that a mistyped amount in cash cannot keep its payment out of the book. */
+function partsFromForm(
+  { byCard, cardReference = "", inCash }: FormValues,
+  decimals: number,
+): readonly NewMovement[] {
+  const parts: readonly NewMovement[] = [
+    {
+      method: "provider",
+      amountMinor: parseAmountField("amount by card", byCard || "0", decimals),
+      reference: cardReference,
+    },
+    { method: "cash", amountMinor: parseAmountField("amount in cash", inCash || "0", decimals) },
+  ];
+  return parts.filter(({ amountMinor }) => amountMinor > 0);
+}
 
 function CounterFields(): JSX.Element {
   const { takesGoods } = useFormValues();
@@ -36,7 +71,7 @@ async function handOver({ request }: Office, { number, lines }: Order, location?
 
 export function NewOrderDialog(): JSX.Element {
   const office = useOffice();
-  const { request, caller, money, go } = office;
+  const { request, caller, go } = office;
   const review = async (values: FormValues): Promise<PreparedChange> => {
     const { shown, save } = await prepare(office, async () => {
       const lines = await lookUpEnteredLines(request, values);
@@ -48,21 +83,22 @@ export function NewOrderDialog(): JSX.Element {
       };
       return { path: "orders", body, shown: await readQuote(request, "orders", body) };
     });
-    const sharing = await sharedPaymentWarning(office, values.reference);
+    const parts = partsFromForm(values, caller.decimals);
     return {
       summary: [
         <PurchaseSummary {...shown} />,
         <p>
-          Paid: <strong>{wayLabels[values.paid as keyof typeof wayLabels]}</strong>
+          Paid: <strong>{ways[values.paid as keyof typeof ways]}</strong>
         </p>,
         values.takesGoods && <p>The goods leave the stock now, and are not listed under “To ship”.</p>,
-        sharing || <Afterwards sentence={balanceSentence({ balance: shown.balance }, money)} />,
+        parts.length > 0 ? <Receipt rows={parts.map(movementRow)} /> : <Afterwards balance={shown.balance} />,
       ],
       async run() {
         const data = await save();
+        const warning = await recordMovements(office, data, parts);
         const goods = values.takesGoods ? await handOver(office, data, values.from) : "";
         go(`/orders/${data.number}`);
-        return `Order #${data.number} is placed.${goods} ${await readBalanceSentence(office, data.number)}`;
+        return `Order #${data.number} is placed.${goods}${warning ? ` ${warning}` : ""} ${await readBalanceSentence(office, data.number)}`;
       },
     };
   };
@@ -71,7 +107,9 @@ export function NewOrderDialog(): JSX.Element {
       label="Create order"
       kind="primary"
       review={review}
-      rest={({ takesGoods }) => (takesGoods ? handoverAdvice : undefined)}
+      rest={({ paid, takesGoods }) =>
+        [paid === "parts" && moneyAdvice, takesGoods && handoverAdvice].filter(Boolean).join(" ") || undefined
+      }
     >
       <PurchaseFields label="Items" />
       <Field
@@ -80,7 +118,8 @@ export function NewOrderDialog(): JSX.Element {
         hint="Your shop's id for the buyer. Leave it empty for a guest."
       />
       <Field label="Address" name="address" type="lines" />
-      <PaidFields />
+      <PaidFields ways={ways} />
+      <PartFields />
       <CounterFields />
     </DialogButton>
   );

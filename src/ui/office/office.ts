@@ -27,6 +27,7 @@ export interface Reply<Data> {
 export class RequestRefusedError extends Error {
   readonly details: ApiError & {
     readonly next?: string;
+    readonly obstacle?: string;
     /** The refusal is in the market's log, so the request's idempotency key is used up. */
     readonly isDecided?: boolean;
     readonly problems?: readonly Finding[];

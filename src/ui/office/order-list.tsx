@@ -4,7 +4,6 @@ import type { ComponentChildren, JSX } from "preact";
 import { formatInteger } from "../shared/format.ts";
 import { formatDateTime, formatShortDay, localCsv, periodQueryParams } from "./days.ts";
 import { type FieldProps, FilterForm } from "./forms.tsx";
-import { unpaidOf } from "./money-needs.ts";
 import { NewOrderDialog } from "./new-order.tsx";
 import { type Api, type Order, useApiList, useOffice, useReloadedOnChange, withQuery } from "./office.ts";
 import {
@@ -71,7 +70,8 @@ function useUnpaid(orders: readonly Order[]): UnpaidByOrder | undefined {
         const reply = await request<Api["Purchase"]>("GET", `orders/${number}/purchase`).catch(
           () => undefined,
         );
-        found.set(number, reply ? unpaidOf(reply.data, number) : "unknown");
+        const payment = reply?.data.payments?.find(({ order }) => order === number);
+        found.set(number, !reply || payment?.unpaidUnknown ? "unknown" : (payment?.unpaidMinor ?? 0));
       }
     };
     await Promise.all(Array.from({ length: parallelReads }, work));
@@ -98,7 +98,6 @@ export function OrderTable(props: { readonly rows: readonly Order[]; readonly em
     <Badge status={orderStatusLabel(order)} />,
     unpaidMark(unpaid?.get(order.number)),
     order.owedMinor && <small class="failure">reversed refund open</small>,
-    order.payoutNote && <small class="failure">check the payout</small>,
     <small class="on-phone">{fulfillmentBadge(order)}</small>,
   ];
   const payment = (order: Order): ComponentChildren => [

@@ -1,4 +1,5 @@
 /** The page of one order: its lines, its history, and actions such as return, exchange, refund and cancel. */
+
 import type { JSX } from "preact";
 import { sum } from "../../market/money/allocation/line-shares.ts";
 import { formatInteger } from "../shared/format.ts";
@@ -9,13 +10,12 @@ import { formatDateTime } from "./days.ts";
 import { EraseCustomer } from "./erase-customer.tsx";
 import { ExchangeDialog } from "./exchange.tsx";
 import { type FeedChange, withOriginalChangeFields } from "./item-history.ts";
-import { adviceFor } from "./money-needs.ts";
-import { chargeOf, insteadOfText, methodLabels } from "./money-remedies.ts";
-import type { LoadedPurchase } from "./movement-dialog.tsx";
+import type { PurchaseProps } from "./money-dialog.tsx";
+import { MoneyList } from "./money-list.tsx";
+import { methodLabels } from "./money-words.ts";
 import { type Api, type Office, type Order, useApiGet, useOffice, useReloadedOnChange } from "./office.ts";
 import { fulfillmentBadge, orderStatusLabel } from "./order-list.tsx";
 import { AddressDialog, OrderNotes } from "./order-notes.tsx";
-import { PaymentSection, wayLabels } from "./payment.tsx";
 import {
   actorText,
   Badge,
@@ -25,9 +25,10 @@ import {
   Heading,
   itemLink,
   orderLink,
+  Receipt,
   WhenLoaded,
 } from "./pieces.tsx";
-import { adjustmentText } from "./receipt.ts";
+import { adjustmentText, orderReceipt } from "./receipt.ts";
 import { netPayment, returnedUnitsOfLine } from "./refund-preview.ts";
 import { RefundDialog, RefundList } from "./refunds.tsx";
 import { CancelDialog, ReturnUnitsDialog } from "./returns.tsx";
@@ -38,7 +39,7 @@ import { UnsettledMoney } from "./unsettled.tsx";
 
 const refreshMs = 5_000;
 
-/** The refund of one event in the order's history. Bazaar does not know what the provider has paid, so none is called due. */
+/** The refund of one event in the order's history. */
 function renderRefund(order: Order, change: FeedChange, money: Office["money"]): JSX.Element | false {
   const { kind, returned, refund } = withOriginalChangeFields(change);
   // The feed has no amount for returns from before 0.4, which refunded the price of their units.
@@ -59,30 +60,6 @@ function renderRefund(order: Order, change: FeedChange, money: Office["money"]):
   const paid = isElsewhere ? `, already paid ${how}` : "";
   const restored = change.original ? ", recorded before the restore" : "";
   return !!minor && order.type === "buy" && <small>{`Refund of ${money(minor)}${paid}${restored}`}</small>;
-}
-
-/** What a statement about the payment has recorded. It has an amount only if that differs from the one before. */
-function renderPayment(
-  order: Order,
-  history: readonly FeedChange[],
-  change: FeedChange,
-  money: Office["money"],
-): JSX.Element | undefined {
-  const { payment } = withOriginalChangeFields(change);
-  if (payment === undefined || payment.paid === "unstated") return undefined;
-  if (payment.paid === "unpaid") return <small>Not paid yet</small>;
-  let [beforeMinor, totalMinor] = [0, 0];
-  let statedMinor: number | undefined;
-  for (const each of history.slice(0, history.indexOf(change) + 1)) {
-    const { paid, amountMinor } = withOriginalChangeFields(each).payment ?? {};
-    if (paid === undefined) continue;
-    const isPaid = paid === "provider" || paid === "elsewhere";
-    statedMinor = isPaid ? (amountMinor ?? statedMinor) : undefined;
-    [beforeMinor, totalMinor] = [totalMinor, isPaid ? (statedMinor ?? chargeOf(order)) : 0];
-  }
-  const added =
-    beforeMinor > 0 && totalMinor > beforeMinor ? `${money(totalMinor - beforeMinor)} more, ` : "";
-  return <small>{`${added}${money(totalMinor)} in all, ${wayLabels[payment.paid]}`}</small>;
 }
 
 function OrderLines({ order }: { readonly order: Order }): JSX.Element {
@@ -152,44 +129,49 @@ const historyLabelsByKind: Readonly<Record<string, string>> = {
   "order-refunded": "Refund without a return",
   "refund-reversed": "Refund reversed",
   "order-changed": "Notes changed",
+  "payment-changed": "Payment recorded",
   "payout-recorded": "Refunds at the provider confirmed as made",
   "purchase-settled": "Settled by hand",
 };
 
-/** Whether the statement that a change replaces named a payment. An exchange's reference may be a copy of the old one. */
-function wasPaidBefore(history: readonly FeedChange[], change: FeedChange): boolean {
-  const earlier = history.slice(0, history.indexOf(change)).map(withOriginalChangeFields);
-  const { order } = earlier.find(({ kind }) => kind === "order-placed") ?? {};
-  const placedAs = order?.paid ?? (order?.reference && !order.exchange ? "provider" : undefined);
-  const paid = earlier.findLast(({ payment }) => payment)?.payment?.paid ?? placedAs;
-  return paid === "provider" || paid === "elsewhere";
-}
+const statementLabels = {
+  provider: `paid ${methodLabels.provider}`,
+  elsewhere: "paid outside the provider",
+  unpaid: "not paid",
+  unstated: "not stated",
+};
 
-/** The amount of a movement that stands alone, and the method and reference of any. */
-function renderMovement(change: FeedChange, money: Office["money"]): JSX.Element | undefined {
-  const { moved, movement } = withOriginalChangeFields(change);
-  const texts = [
-    moved && money(moved.amountMinor),
-    movement && methodLabels[movement.method] + insteadOfText(moved?.formerMethod),
-    movement?.reference,
+/** What an event has recorded about money, apart from a refund. */
+function renderMoney(change: FeedChange, money: Office["money"]): JSX.Element[] {
+  const { payment, moved, movement, book } = withOriginalChangeFields(change);
+  const amountMinor = moved?.amountMinor ?? payment?.amountMinor;
+  const lines = [
+    [
+      amountMinor && money(amountMinor),
+      movement ? methodLabels[movement.method] : payment && statementLabels[payment.paid],
+      movement?.reference,
+    ],
+    ...(book?.movements ?? []).map((each) => [
+      money(each.amountMinor),
+      each.takesBack ? "taken back" : each.state !== "done" && each.state,
+      each.reference,
+    ]),
+    ...(book?.states ?? []).map(({ state }) => [
+      `A refund is ${state === "failed" ? "reported as failed" : state}`,
+    ]),
+    [book?.stop && "Refunds are stopped until somebody has looked"],
   ];
-  return (moved ?? movement) && <small>{texts.filter(Boolean).join(", ")}</small>;
+  const texts = lines.map((parts) => parts.filter(Boolean).join(", "));
+  return texts.filter(Boolean).map((text) => <small>{text}</small>);
 }
 
-function historyEventText(order: Order, history: readonly FeedChange[], change: FeedChange): string {
-  const {
-    kind,
-    returned,
-    refund,
-    reversal,
-    moved,
-    payment,
-    order: placed,
-  } = withOriginalChangeFields(change);
+function historyEventText(order: Order, change: FeedChange): string {
+  const { kind, returned, refund, reversal, moved, book, order: placed } = withOriginalChangeFields(change);
   if (moved?.correction || moved?.formerMethod)
     return moved.correction ? "Entry taken back" : "Method corrected";
   if (moved) return moved.amountMinor > 0 ? "Money came in" : "Money went out";
-  if (payment) return wasPaidBefore(history, change) ? "Payment edited" : "Payment recorded";
+  if (book?.movements || book?.states) return "Money at the provider";
+  if (book) return book.resumed ? "Looked at, and released" : "Stopped";
   if (reversal?.correctedBy) return `Refund ${reversal.refundId} withdrawn`;
   if (refund?.corrects) return `Refund ${refund.corrects} corrected`;
   if (refund?.freedBy) return "More refunded for returned or cancelled units";
@@ -201,17 +183,10 @@ function historyEventText(order: Order, history: readonly FeedChange[], change: 
 export function OrderPage({ id }: { readonly id: string }): JSX.Element {
   const { money, trace, request } = useOffice();
   // The order is read first, so that an action is refused if the purchase's figures belong to a later revision.
-  const load = async (): Promise<LoadedPurchase> => {
-    const read = async (number: number | string): Promise<Order> =>
-      (await request<Order>("GET", `orders/${number}`)).data;
-    const order = await read(id);
+  const load = async (): Promise<PurchaseProps> => {
+    const { data: order } = await request<Order>("GET", `orders/${id}`);
     const { data: purchase } = await request<Api["Purchase"]>("GET", `orders/${id}/purchase`);
-    // Only remedies and payments to the buyer need the orders, and both come with advice.
-    const numbers = adviceFor(purchase, money) ? purchase.orders : [];
-    const orders = await Promise.all(
-      numbers.map(async (number) => (number === order.number ? order : await read(number))),
-    );
-    return { order, purchase, orders };
+    return { order, purchase };
   };
   const loaded = useShownOrder(id, load, refreshMs);
   const history = useApiGet<readonly FeedChange[]>(`orders/${id}/history`, refreshMs);
@@ -225,11 +200,9 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
         </ShownOrder>
       )}
       <WhenLoaded loaded={loaded}>
-        {({ order, purchase, orders }) => (
+        {({ order, purchase }) => (
           <ShownOrder isReloading={loaded.isReloading} order={order}>
-            {order.type === "buy" && (
-              <UnsettledMoney shownOrder={order.number} orders={orders} purchase={purchase} />
-            )}
+            {order.type === "buy" && <UnsettledMoney order={order} purchase={purchase} />}
             <div class="card">
               <DescriptionList
                 kind="figures"
@@ -258,8 +231,11 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
             </div>
             <div class="columns">
               <OrderLines order={order} />
-              <PaymentSection order={order} purchase={purchase} orders={orders} />
+              <Section title="Price">
+                <Receipt rows={orderReceipt(order)} />
+              </Section>
             </div>
+            {order.type === "buy" && <MoneyList order={order} purchase={purchase} />}
             <RefundList order={order} />
             {(order.fulfillment ?? order.fulfillments) && <Fulfillments order={order} />}
             <OrderNotes order={order} />
@@ -274,10 +250,9 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                       [
                         "Activity",
                         (change) => [
-                          historyEventText(order, rows, change),
+                          historyEventText(order, change),
                           renderRefund(order, change, money),
-                          renderPayment(order, rows, change, money),
-                          renderMovement(change, money),
+                          renderMoney(change, money),
                         ],
                       ],
                       ["Date", ({ at }) => formatDateTime(at)],

@@ -1,4 +1,5 @@
 /** The dialogs that record and correct a refund, and the list of an order's refunds. */
+
 import type { JSX } from "preact";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
@@ -11,15 +12,18 @@ import {
   parseAmountField,
 } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
-import { methodLabels } from "./money-remedies.ts";
-import { FormerMethodField, MovementReferenceField, toChoose } from "./movement-dialog.tsx";
+import { MovementReferenceField, toChoose } from "./money-dialog.tsx";
+import { handLabels } from "./money-words.ts";
 import { type Api, type OrderProps, useOffice } from "./office.ts";
 import { DataTable } from "./pieces.tsx";
 import { useFormValues } from "./purchase-form.tsx";
 import { breakdownRows } from "./receipt.ts";
-import { checkFormerMethod } from "./record-money.ts";
 import { netPayment, originalOf, type RefundRequest, type RefundRow, refundRows } from "./refund-preview.ts";
-import { reviewRefund } from "./review.tsx";
+import { moneyAdvice, reviewRefund } from "./review.tsx";
+
+/** Handing back a deposit takes a second write. */
+export const restOfRefund = ({ paidBack }: FormValues): string | undefined =>
+  paidBack ? moneyAdvice : undefined;
 
 /** A refund's own dialog has a field for its reference, which the cash book shows too. */
 export function PaidBackFields({ hasReference = true }: { readonly hasReference?: boolean }): JSX.Element {
@@ -29,7 +33,7 @@ export function PaidBackFields({ hasReference = true }: { readonly hasReference?
       <Field
         label="Paid back"
         name="paidBack"
-        options={[["", "not yet, or through the payment provider"], ...Object.entries(methodLabels)]}
+        options={[["", "not yet, or through the payment provider"], ...Object.entries(handLabels)]}
         hint="Choose a method only if the buyer really gets this money in that way"
       />
       {hasReference && <MovementReferenceField method={paidBack} />}
@@ -37,7 +41,6 @@ export function PaidBackFields({ hasReference = true }: { readonly hasReference?
   );
 }
 
-/** A correction changes the cash book under the method of the refund that it replaces. */
 function CorrectionFields({
   row,
   hasLaterRefund,
@@ -57,18 +60,13 @@ function CorrectionFields({
           type="checkbox"
         />
       )}
-      {row.paidElsewhere ? (
-        <FormerMethodField name="method" />
-      ) : (
-        freed &&
-        !paidBack && (
-          <Field
-            label="The buyer got it"
-            name="method"
-            required
-            options={[toChoose, ...Object.entries(methodLabels)]}
-          />
-        )
+      {!row.paidElsewhere && freed && !paidBack && (
+        <Field
+          label="The buyer got it"
+          name="method"
+          required
+          options={[toChoose, ...Object.entries(handLabels)]}
+        />
       )}
     </>
   );
@@ -97,10 +95,7 @@ const refundFromForm = (
   ...noteFromForm(values),
 });
 
-export function RefundDialog(
-  props: OrderProps & Readonly<{ label?: string; amountMinor?: number | undefined }>,
-): JSX.Element {
-  const { order, label = "Refund", amountMinor } = props;
+export function RefundDialog({ order }: OrderProps): JSX.Element {
   const office = useOffice();
   const review = (values: FormValues) =>
     reviewRefund(
@@ -111,13 +106,12 @@ export function RefundDialog(
       "The refund is recorded.",
     );
   return (
-    <DialogButton label={label} title="Refund without a return" review={review}>
+    <DialogButton label="Refund" title="Refund without a return" review={review} rest={restOfRefund}>
       <p>If goods came back or will not be sent, record the return or cancellation instead.</p>
       <Field
         label="Refund amount"
         name="refund"
         required
-        value={amountMinor && amountFieldText(amountMinor, office.caller.decimals)}
         hint={`Up to ${office.money(netPayment(order))}, with tax`}
       />
       <PartField order={order} />
@@ -128,11 +122,7 @@ export function RefundDialog(
   );
 }
 
-export function CorrectDialog({
-  order,
-  row,
-  label,
-}: OrderProps & { row: RefundRow; label: string }): JSX.Element | false {
+export function CorrectDialog({ order, row }: OrderProps & { readonly row: RefundRow }): JSX.Element | false {
   const office = useOffice();
   const { money, caller, may } = office;
   const { refundId, refundMinor, reversedAt, owedMinor, reference } = row;
@@ -140,8 +130,7 @@ export function CorrectDialog({
   if (!isOpen || !may("checkout")) return false;
   const rows = refundRows(order);
   const original = originalOf(rows, row);
-  const review = async (values: FormValues) => {
-    if (row.paidElsewhere) await checkFormerMethod(office, order, -refundMinor, values.method);
+  const review = (values: FormValues) => {
     const body = {
       refundId,
       ...(values.part === "" && { of: "order" }),
@@ -155,8 +144,7 @@ export function CorrectDialog({
   };
   return (
     <DialogButton
-      label={label}
-      submit="Correct"
+      label="Correct"
       title={`Correct refund ${refundId} of ${money(refundMinor)}`}
       review={review}
     >
@@ -213,7 +201,7 @@ export function RefundList({ order }: OrderProps): JSX.Element | false {
   const correction = (row: RefundRow) => [
     row.reversedAt && <small>{row.correctedBy ? `replaced by ${row.correctedBy}` : "reversed"}</small>,
     row.owedMinor && <small class="failure">not made again</small>,
-    <CorrectDialog order={order} row={row} label="Correct" />,
+    <CorrectDialog order={order} row={row} />,
   ];
   const rows = refundRows(order);
   return (

@@ -12,7 +12,7 @@ import {
 import { DialogButton, Field, NoteField, WriteOffField } from "./forms.tsx";
 import { type Order, type OrderProps, useOffice } from "./office.ts";
 import { type RefundRequest, returnedUnitsOfLine } from "./refund-preview.ts";
-import { PaidBackFields } from "./refunds.tsx";
+import { PaidBackFields, restOfRefund } from "./refunds.tsx";
 import { reviewRefund } from "./review.tsx";
 import { useLocationOptions } from "./shipping.tsx";
 
@@ -97,7 +97,7 @@ export function ReturnUnitsDialog({ order }: OrderProps): JSX.Element {
     return reviewRefund(office, order, "return", body, `${units} returned.`);
   };
   return (
-    <DialogButton label="Return units" submit="Return them" review={review}>
+    <DialogButton label="Return units" submit="Return them" review={review} rest={restOfRefund}>
       <ReturnFields order={order} amount="Refund amount" />
       <PaidBackFields />
       <NoteField />
@@ -115,7 +115,13 @@ export function CancelDialog({
     return reviewRefund(office, order, "cancellation", body, `Order #${order.number} is cancelled.`);
   };
   return (
-    <DialogButton label={label} title={`Cancel order #${order.number}`} kind="danger" review={review}>
+    <DialogButton
+      label={label}
+      title={`Cancel order #${order.number}`}
+      kind="danger"
+      review={review}
+      rest={restOfRefund}
+    >
       <p>Bazaar moves no money. The review shows who owes what afterwards, and where the units go.</p>
       {order.type === "buy" && [<WriteOffField />, <PaidBackFields />]}
       <NoteField />

@@ -2,10 +2,10 @@
 
 import type { JSX } from "preact";
 import type { PreparedChange } from "./forms.tsx";
-import { balanceSentence } from "./money-needs.ts";
-import { type Api, type Office, type Order, RequestRefusedError, useOffice } from "./office.ts";
+import { balanceSentence, handLabels } from "./money-words.ts";
+import { type Api, isRefusal, type Office, type Order, RequestRefusedError, useOffice } from "./office.ts";
 import { Receipt } from "./pieces.tsx";
-import { breakdownRows } from "./receipt.ts";
+import { breakdownRows, type ReceiptRow } from "./receipt.ts";
 import {
   isSame,
   previewRefund,
@@ -71,25 +71,82 @@ export function RefundSummary(
 }
 
 /** The last line of a review: who will owe what. */
-export const Afterwards = ({ sentence }: { readonly sentence: string }): JSX.Element => (
+export const Afterwards = ({ balance }: { readonly balance: Order["balance"] }): JSX.Element => (
   <p>
-    Afterwards: <strong>{sentence}</strong>
+    Afterwards: <strong>{balanceSentence(balance, useOffice().money)}</strong>
   </p>
 );
 
 /** Says who owes what after a saved change. It never rejects, or staff would make the change again. */
 export const readBalanceSentence = ({ request, money }: Office, number: number): Promise<string> =>
   request<Api["Purchase"]>("GET", `orders/${number}/purchase`).then(
-    ({ data }) => balanceSentence(data, money),
+    ({ data }) => balanceSentence(data.balance, money),
     () => "Reload the order to see who owes what.",
   );
 
-/** Throws if staff would hand money to a buyer who owes some. */
-export function checkHandOver(balance: Api["Purchase"]["balance"], money: Office["money"]): void {
-  if (balance?.owedBy === "buyer")
-    throw new Error(
-      `The buyer still owes ${money(balance.amountMinor ?? 0)}, so hand nothing over yet. Choose “not yet”, which sets the amount off against that debt. The order's page then says who owes what.`,
-    );
+/** Reviews a change of a purchase's money. Its `version` makes the market refuse it if the dry run is outdated. */
+export async function reviewMoney(
+  office: Office,
+  number: number,
+  route: string,
+  body: { readonly version: Api["Purchase"]["version"] },
+  message: string,
+  rows: readonly ReceiptRow[] = [],
+): Promise<PreparedChange> {
+  const path = `orders/${number}/${route}`;
+  const { data } = await office.request<Order>("POST", `${path}?dryRun=true`, body);
+  return {
+    summary: [rows.length > 0 && <Receipt rows={rows} />, <Afterwards balance={data.balance} />],
+    async run() {
+      await office.request("POST", path, body);
+      return `${message} Afterwards: ${await readBalanceSentence(office, number)}`;
+    },
+  };
+}
+
+export const moneyAdvice = "Some money may not be recorded, so check the list under “Money”.";
+
+/**
+ * Records the movements that belong to a change which is already saved. It resolves to a warning unless all are
+ * recorded, and never rejects, or staff would make that change again.
+ */
+export async function recordMovements(
+  { request }: Office,
+  { number }: Order,
+  movements: readonly object[],
+): Promise<string | undefined> {
+  const isUnknown = (error: unknown): boolean => isRefusal(error, "outcome-unknown");
+  try {
+    for (const movement of movements) {
+      const send = () => request("POST", `orders/${number}/movements`, movement);
+      // The tab has kept an unanswered write, so sending it again records it once.
+      await send().catch((error: unknown) => (isUnknown(error) ? send() : Promise.reject(error)));
+    }
+    return undefined;
+  } catch (error) {
+    return isUnknown(error) ? moneyAdvice : `${moneyAdvice} ${(error as Error).message}`;
+  }
+}
+
+/**
+ * A buyer who has paid only a deposit cannot be handed a whole refund. The refund then lowers their debt, and
+ * `handBack` is what the market lets staff pay afterwards.
+ */
+async function prepareRefund(office: Office, number: number, kind: RefundAction, asked: RefundRequest) {
+  const prepareAs = (body: RefundRequest) =>
+    prepare(office, () => previewRefund(office, number, kind, body), { isCheckedByMarket: true });
+  try {
+    return { ...(await prepareAs(asked)), handBack: undefined };
+  } catch (error) {
+    const { movement, ...rest } = asked;
+    const exceedsReceived =
+      isRefusal(error, "movement-refused") && error.details.obstacle === "exceeds-received";
+    if (!exceedsReceived || !movement || kind === "correction") throw error;
+    const prepared = await prepareAs({ ...rest, paidElsewhere: false, reference: undefined });
+    const minor = prepared.balance?.byHandMinor;
+    if (!minor) throw error;
+    return { ...prepared, handBack: { reference: asked.reference, ...movement, amountMinor: -minor } };
+  }
 }
 
 /** Reviews a refund of any kind, or its correction. `message` reports the success. */
@@ -100,19 +157,8 @@ export async function reviewRefund(
   asked: RefundRequest,
   message: string,
 ): Promise<PreparedChange> {
-  const { balance, shown, save } = await prepare(office, () => previewRefund(office, number, kind, asked), {
-    isCheckedByMarket: true,
-  });
-  const { data: purchase } = await office.request<Api["Purchase"]>("GET", `orders/${number}/purchase`);
-  // A correction says what happened earlier, so today's balance cannot judge it.
-  // A bank takes a chargeback whatever the buyer owes.
-  if (
-    shown.paidElsewhere &&
-    shown.refundMinor > 0 &&
-    kind !== "correction" &&
-    asked.movement?.method !== "chargeback"
-  )
-    checkHandOver(balance, office.money);
+  const { balance, shown, save, handBack } = await prepareRefund(office, number, kind, asked);
+  const deposit = handBack && `${office.money(-handBack.amountMinor)} ${handLabels[handBack.method]}`;
   const advice = shown.misallocated.map(({ refundId, amountMinor, exchangedFor }) => {
     const remedy =
       exchangedFor === undefined
@@ -123,19 +169,31 @@ export async function reviewRefund(
   return {
     summary: [
       <RefundSummary shown={shown} result={type === "buy" ? "Refund" : "To reclaim"} />,
-      type === "buy" && balance && (
-        <Afterwards sentence={balanceSentence({ ...purchase, balance }, office.money)} />
+      deposit ? (
+        <p>
+          The buyer has paid only a part. {balanceSentence(balance, office.money)} This also records that you
+          hand back <strong>{deposit}</strong>.
+        </p>
+      ) : (
+        type === "buy" && balance && <Afterwards balance={balance} />
       ),
       advice.map((text) => <p class="failure">{text}</p>),
     ],
     async run() {
-      const recorded = recordedRefund(await save());
+      const saved = await save();
+      const recorded = recordedRefund(saved);
+      const warning = await recordMovements(
+        office,
+        saved,
+        handBack ? [{ ...handBack, ifRevision: saved.revision }] : [],
+      );
+      const payment = deposit ? [warning ?? `Now pay ${deposit}. Afterwards:`] : [];
       const owed =
         type === "buy"
           ? await readBalanceSentence(office, number)
           : `Reclaim ${office.money(recorded.refundMinor)}.`;
       const differs = !isSame({ ...shown, ...recorded }, shown);
-      return `${[message, owed, ...advice].join(" ")}${differs ? " The recorded amounts differ from the review: see Refunds." : ""}`;
+      return `${[message, ...payment, owed, ...advice].join(" ")}${differs ? " The recorded amounts differ from the review: see Refunds." : ""}`;
     },
   };
 }

@@ -1,11 +1,15 @@
 /** Shows money that needs staff: as a list of all such purchases, on an order's page, and before an erasure. */
+
 import type { ComponentChildren, JSX } from "preact";
 import type { LoadState } from "../shared/market-data.ts";
-import { formatDateTime } from "./days.ts";
-import { adviceFor } from "./money-needs.ts";
-import { type Api, type Order, type PagedRows, useApiList, useOffice, withQuery } from "./office.ts";
-import { customerLink, DataTable, Heading, orderLink, Pager, WhenLoaded } from "./pieces.tsx";
-import { RemedyButtons } from "./remedy-buttons.tsx";
+import { formatDateTime, localCsv, today } from "./days.ts";
+import { type FormValues, noteFromForm } from "./form-values.ts";
+import { DialogButton, NoteField } from "./forms.tsx";
+import { MoneyDialog, type PurchaseProps } from "./money-dialog.tsx";
+import { adviceFor, balanceSentence, type Remedy } from "./money-words.ts";
+import { type Api, type PagedRows, useApiList, useOffice, withQuery } from "./office.ts";
+import { customerLink, DataTable, ExportButton, Heading, orderLink, Pager, WhenLoaded } from "./pieces.tsx";
+import { reviewMoney } from "./review.tsx";
 
 type Purchase = Api["Purchase"];
 
@@ -37,7 +41,13 @@ export function UnsettledScreen(): JSX.Element {
   const list = usePurchasesInNeed({ before: query.get("before") }, refreshMs);
   return (
     <div class="stack">
-      <Heading title="Unsettled money" />
+      <Heading title="Unsettled money">
+        <ExportButton
+          label="Export unsettled money"
+          file={`unsettled-${today()}.csv`}
+          path={withQuery("purchases", localCsv)}
+        />
+      </Heading>
       <div class="card">
         <WhenLoaded loaded={list}>
           {({ rows, next }) => (
@@ -50,7 +60,13 @@ export function UnsettledScreen(): JSX.Element {
                   ["Orders", ({ orders }) => orderLinks(orders)],
                   ["Customer", ({ customer, debtor = customer }) => customerLink(debtor)],
                   ["Placed", ({ placedAt }) => placedAt && formatDateTime(placedAt)],
-                  ["What is open", (purchase) => adviceFor(purchase, money)?.sentence],
+                  [
+                    "What is open",
+                    (purchase) => [
+                      balanceSentence(purchase.balance, money),
+                      <small>{adviceFor(purchase, money)?.[0]}</small>,
+                    ],
+                  ],
                 ]}
               />
               <Pager path="/unsettled" cursor="before" next={next} />
@@ -62,27 +78,65 @@ export function UnsettledScreen(): JSX.Element {
   );
 }
 
-/** One sentence and its remedies. `orders` are all orders of the purchase, and the page shows `shownOrder`. */
-export function UnsettledMoney(props: {
-  readonly purchase: Purchase;
-  readonly orders: readonly Order[];
-  readonly shownOrder: number;
-}): JSX.Element | undefined {
-  const { money, may } = useOffice();
-  const advice = adviceFor(props.purchase, money, props.orders);
-  // The page's heading already has the button that cancels its own order.
-  const remedies = (advice?.remedies ?? []).filter(
-    ({ kind, order }) => kind !== "cancel-order" || order !== props.shownOrder,
-  );
+/** The remedies that move no money. */
+const decisions = {
+  "try-again": {
+    label: "Try again",
+    route: "purchase/resume",
+    effect: "What you owe is then refunded through your provider again, so do not pay it yourself as well.",
+    message: "The refund can be tried again.",
+  },
+  looked: {
+    label: "I have looked",
+    route: "purchase/resume",
+    effect: "This confirms that the list of money is right and complete. What you owe can then be paid.",
+    message: "The list of money is confirmed.",
+  },
+  settle: {
+    label: "Settle by hand",
+    route: "purchase/settle",
+    effect:
+      "This gives up all that is owed now, and records no payment. If money changes hands, use “Record money”. To lower your sales by a buyer's debt, record a refund instead.",
+    message: "The debt is given up.",
+  },
+} as const;
+
+function RemedyButton({ remedy, ...props }: PurchaseProps & { readonly remedy: Remedy }): JSX.Element {
+  const office = useOffice();
+  if (remedy === "record" || remedy === "mark-refunded")
+    return <MoneyDialog {...props} isCardRefund={remedy === "mark-refunded"} />;
+  const { label, route, effect, message } = decisions[remedy];
+  const { version } = props.purchase;
+  const review = (values: FormValues) =>
+    reviewMoney(office, props.order.number, route, { version, ...noteFromForm(values) }, message);
   return (
-    advice && (
-      <section class="card stack unsettled" aria-label="Unsettled money">
-        <p>
-          <strong>{advice.sentence}</strong>
-        </p>
-        {may("checkout") && remedies.length > 0 && <RemedyButtons {...props} remedies={remedies} />}
-      </section>
-    )
+    <DialogButton label={label} isQuiet={remedy === "settle"} review={review}>
+      <p>{effect}</p>
+      <NoteField />
+    </DialogButton>
+  );
+}
+
+/** Says on an order's page who owes what, and what to do about it. */
+export function UnsettledMoney(props: PurchaseProps): JSX.Element | undefined {
+  const { money, may } = useOffice();
+  const { balance, sharedWith } = props.purchase;
+  const [sentence, ...remedies] = adviceFor(props.purchase, money) ?? [];
+  if (sentence === undefined) return undefined;
+  return (
+    <section class="card stack unsettled" aria-label="Unsettled money">
+      <p>
+        <strong>{balanceSentence(balance, money)}</strong> {sentence}
+        {sharedWith.length > 0 && [" See ", orderLinks(sharedWith), "."]}
+      </p>
+      {may("checkout") && remedies.length > 0 && (
+        <div class="row">
+          {remedies.map((remedy) => (
+            <RemedyButton key={remedy} {...props} remedy={remedy} />
+          ))}
+        </div>
+      )}
+    </section>
   );
 }
 
@@ -98,7 +152,7 @@ export function UnsettledWarning(
             <strong>Settle the money first. The buyer's name and the payments' ids are erased too.</strong>
             {rows.map((purchase) => (
               <p>
-                #{purchase.orders.join(", #")}: {adviceFor(purchase, money)?.sentence}
+                #{purchase.orders.join(", #")}: {balanceSentence(purchase.balance, money)}
               </p>
             ))}
             {next !== undefined && <p>Older orders are not checked.</p>}

@@ -176,7 +176,7 @@ testGuide("office/refunds-and-exchanges", async (staff, { api, signIn }) => {
   await staff.press("Review");
   await staff.see("Refund €4.90");
   await staff.save("Refund");
-  for (const text of ["should total €4.90", "€12.50"]) await staff.see(text);
+  for (const text of ["You owe the buyer €4.90", "€12.50"]) await staff.see(text);
   rows.push(["4.90", "4.90", ...(await staff.stock("Mug"))]);
 
   staff.turnTo("Take goods back");
@@ -191,9 +191,11 @@ testGuide("office/refunds-and-exchanges", async (staff, { api, signIn }) => {
 
   staff.turnTo("Pay the buyer");
   await staff.open("Unsettled");
-  for (const text of ["#0 ada", "should total €17.40"]) await staff.see(text);
+  for (const text of ["#0 ada", "You owe the buyer €17.40"]) await staff.see(text);
   await staff.click("#0");
   await staff.press("Mark as refunded");
+  await staff.enter("Amount that you refunded", "17.40");
+  await staff.press("Review");
   await staff.save("Mark as refunded");
   await staff.open("Unsettled");
   await staff.see("No refund is due");
@@ -231,12 +233,12 @@ testGuide("office/refunds-and-exchanges", async (staff, { api, signIn }) => {
   await staff.click("Orders");
   await staff.click("#2");
   await staff.see("The buyer owes €25.00");
-  await staff.press("Edit payment");
-  await staff.choose("Paid", "through the payment provider");
+  await staff.press("Record money");
+  await staff.choose("Method", "through the payment provider");
   await staff.enter("Payment's id", "pi_1");
   await staff.enter("Amount", "10.00");
   await staff.press("Review");
-  await staff.save("Save");
+  await staff.save("Record money");
   await staff.page.getByRole("region", { name: "Unsettled money" }).getByText("owes €15.00").waitFor();
   await staff.press("Record money");
   assert.equal(await staff.field("Amount").inputValue(), staff.quote("15.00"));

@@ -127,7 +127,7 @@ test("the back office loses nothing and overwrites nothing", { skip }, async (t)
     await press("Close");
     await page.getByText("The buyer owes €20.00.").first().waitFor();
     await click("OK");
-    assert.equal((await api("GET", `${path}/purchase`)).movedMinor, 3_000);
+    assert.equal((await api("GET", `${path}/purchase`)).movements.length, 1);
   });
 
   await t.test("an erasure that has lost its reply is not called unsaved, and can be repeated", async () => {

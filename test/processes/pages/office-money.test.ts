@@ -83,7 +83,9 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     quantity = 1,
   ): Promise<number> => {
     const lines = names.map((name) => ({ name, quantity }));
-    return (await api("POST", "orders", { lines, adjustments, from: ["south"] })).number;
+    return (
+      await api("POST", "orders", { lines, adjustments, from: ["south"], reference: crypto.randomUUID() })
+    ).number;
   };
 
   for (const name of ["north", "south"]) await api("POST", "locations", { name });
@@ -106,12 +108,9 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await field("Shipping amount").fill("6.90");
       await proposes("Tax on the shipping", "VAT 19%, included");
       await proposes("New units from", "south");
-      await press("Review");
-      await dialog.getByText("The new items cost €32.00 more. Choose how").waitFor();
-      await pays("unstated");
       assert.match(
         await review("an exchange"),
-        /back into stock at south.*included€5\.73.*Difference€32\.00.*from south/,
+        /back into stock at south.*included€5\.73.*Difference€32\.00.*from south.*The buyer owes €32\.00/,
       );
       const { adjustments, lines } = await save("Exchange");
       assert.deepEqual(adjustments, [{ kind: "shipping", amountMinor: 690 }, vat(19, 463, 0), vat(19, 110)]);
@@ -225,7 +224,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await review();
       await press("Refund");
       await dialog.waitFor({ state: "hidden" });
-      assert.match((await status.textContent()) ?? "", /€21\.00 in all is to be refunded\./);
+      assert.match((await status.textContent()) ?? "", /You owe the buyer €21\.00\./);
       await open(`/orders/${number}`, "Cancel the order");
       assert.match(await review(), /Refund€8\.00/);
       await page.route("**/cancel", (route) => refund(300).then(() => route.continue()), { times: 1 });
@@ -341,7 +340,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
         const order = await buyWineAndOil();
         await api("POST", `${order}/return`, { lines: [{ line: 0, quantity: 1 }], refundMinor: 959 });
         await enter(order, "Correct", { "Right amount": "95.90", Reference });
-        assert.match(await review(), /Goods€89\.00Shipping€6\.90.*€95\.90 in all/);
+        assert.match(await review(), /Goods€89\.00Shipping€6\.90.*You owe the buyer €95\.90/);
         await save("Correct");
         await enter(order, "Return units", { Oil: "1" });
         assert.match(await review(), /Refund€10\.70/);
@@ -362,15 +361,14 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       ] as const) {
         await enter(order, action, fields);
         await field("Paid back").selectOption("cash");
-        assert.doesNotMatch(await review(), /to be refunded|You owe/);
+        assert.doesNotMatch(await review(), /You owe/);
         const { paidElsewhereMinor, refundedMinor } = await save(button);
         assert.equal(paidElsewhereMinor, refundedMinor);
       }
       await page.getByRole("row", { name: /^3\. Cancellation, paid elsewhere/ }).waitFor();
-      await page.getByTitle("Correct refund 1 ").click();
+      await page.getByRole("table", { name: "Money" }).getByTitle("Correct refund 1 ").click();
       await field("Right amount").fill("5");
-      await choose({ "It was entered as paid": "cash" });
-      assert.match(await review(), /also gets €45\.00.*€45\.00 in all/);
+      assert.match(await review(), /also gets €45\.00.*You owe the buyer €45\.00/);
       assert.equal((await save("Correct")).paidElsewhereMinor, 6_160);
     },
   );
@@ -386,7 +384,6 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     for (const each of [number, other])
       await page.getByLabel(`Select order #${each}`, { exact: true }).check();
     await api("PATCH", order, { metadata: { address: "2 New Street" } });
-    await api("PATCH", `orders/${other}`, { metadata: { payout: "A transfer failed." } });
     await page.getByRole("button", { name: "Mark as fulfilled" }).click();
     await press("Mark as fulfilled");
     await page.getByText("1 order fulfilled, 1 skipped.").waitFor();
@@ -426,7 +423,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await save("Correct");
     await page.getByTitle("Correct refund 2 ").click();
     await dialog.getByLabel("Allocate it anew").check();
-    assert.match(await review(), /€64\.00 in all/);
+    assert.match(await review(), /You owe the buyer €64\.00/);
     assert.equal((await save("Correct")).returnableMinor?.[1] ?? 5_400, 5_400);
   });
 
@@ -437,57 +434,42 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await field("Payment's id").fill("pi_phone");
     await pick("Items", "Teapot");
     await field("Tax on Teapot").selectOption("VAT 19%, included");
-    const warning = new RegExp(`Order #${first.number} already has this payment's id`);
+    const warning = /Another order names the same payment/;
     assert.match(await review(), warning);
     const { number } = await save("Create order");
     await api("POST", `orders/${number}/cancel`);
     await page.getByRole("link", { name: "Unsettled" }).click();
-    await page
-      .getByRole("row", {
-        name: new RegExp(`#${number} .*Refunds .* the same payment is on #${first.number}`),
-      })
-      .waitFor();
+    await page.getByRole("row", { name: new RegExp(`#${number} .*${warning.source}`) }).waitFor();
     await assertAccessible(page, "unsettled money");
-    await enter(`orders/${number}`, "Edit payment", {});
-    assert.match(await review("a payment"), warning);
-    await pays("unpaid");
-    await review();
-    await save("Save");
+    await enter(`orders/${number}`, "Take back", {});
+    await unsettled.getByText(`See #${first.number}.`).waitFor();
+    assert.match(await review("a take-back"), /-€64\.00Afterwards: Nothing is owed\.Close/);
+    await save("Take back");
     await unsettled.waitFor({ state: "detached" });
     assert.deepEqual((await api("GET", `orders/${first.number}/purchase`)).sharedWith, []);
   });
 
-  await t.test(
-    "a difference in cash can be unmarked, and its failed transfer is named until it is given up",
-    async () => {
-      const first = await api("POST", "orders", { ...teapot, reference: "pi_tea", customer: "uma" });
-      await enter(`orders/${first.number}`, "Exchange", { Teapot: "1" });
-      await pick("New items", "Cup");
-      await field("Tax on Cup").selectOption("VAT 19%, included");
-      await pays("cash");
-      await review("a difference in cash");
-      const order = `orders/${(await save("Exchange")).number}`;
-      await told("Pay the customer €46.00 in cash");
-      assert.equal((await api("GET", `${order}/purchase`)).providerBalanceMinor, 6_400);
-      await enter(order, "Edit payment", {});
-      await choose({ Paid: "provider", "It was entered as paid": "cash" });
-      assert.match(await review(), /takes the €46\.00 .* out of the cash book.*may then pay the refunds/);
-      await save("Save");
-      await enter(order, "Erase the customer", {});
-      await dialog.getByText("Refunds at your provider should total €46.00").waitFor();
-      await assertAccessible(page, "an erasure");
-      const { version } = await api("GET", `${order}/purchase`);
-      await api("POST", `${order}/purchase/outcome`, { version, outcome: "failed", amountMinor: 4_600 });
-      await page.reload();
-      await unsettled.getByText("You owe the buyer €46.00 after a failed transfer").waitFor();
-      await assertAccessible(page, "a failed transfer");
-      await enter(order, "Settle by hand", {});
-      await dialog.getByText("This gives up all that is open").waitFor();
-      await save("Settle for good");
-      await unsettled.waitFor({ state: "detached" });
-      await page.getByText(/^settled by hand, /).waitFor();
-    },
-  );
+  await t.test("a difference in cash can be taken back, and is then owed until it is given up", async () => {
+    const first = await api("POST", "orders", { ...teapot, reference: "pi_tea", customer: "uma" });
+    await enter(`orders/${first.number}`, "Exchange", { Teapot: "1" });
+    await pick("New items", "Cup");
+    await field("Tax on Cup").selectOption("VAT 19%, included");
+    await pays("cash");
+    await review("a difference in cash");
+    const order = `orders/${(await save("Exchange")).number}`;
+    await told("Now pay €46.00 in cash");
+    await page.getByTitle("Take back: Paid back in cash").click();
+    assert.match(await review(), /You owe the buyer €46\.00\. €46\.00 goes back through your provider/);
+    await save("Take back");
+    await enter(order, "Erase the customer", {});
+    await dialog.getByText("You owe the buyer €46.00").waitFor();
+    await assertAccessible(page, "an erasure");
+    await enter(order, "Settle by hand", {});
+    await press("Review");
+    await save("Settle by hand");
+    await unsettled.waitFor({ state: "detached" });
+    await page.getByRole("table", { name: "Money" }).getByText("Settled by hand").waitFor();
+  });
 
   await t.test(
     "an unpaid telephone order is marked everywhere, until what is open has been collected",
@@ -503,7 +485,6 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       const order = `orders/${number}`;
       await told("The buyer owes €87.00.");
       await enter(order, "Cancel the order", {});
-      assert.deepEqual(await page.locator(".unsettled button", { hasText: "Cancel" }).allTextContents(), []);
       assert.match(await review(), /Afterwards: Nothing is owed\./);
       await enter(order, "Return units", { Poster: "1" });
       assert.match(await review(), /Afterwards: The buyer owes €58\.00\./);
@@ -525,40 +506,39 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await enter(order, "Record money", {});
       await choose({ Method: "bank" });
       await review("a later payment");
-      assert.equal((await save("Record money")).paidMinor, 5_800);
+      await save("Record money");
       await told("Nothing is owed.");
       await unsettled.waitFor({ state: "detached" });
 
-      await enter(order, "Record money", { Amount: "59" });
-      await choose({ Money: "in", Method: "bank", "This corrects a mistake": "entry" });
-      await press("Review");
-      await dialog.getByText("At most €58.00 can be corrected").waitFor();
-      await field("Amount").fill("8");
-      assert.match(await review(), /-€8\.00Afterwards: The buyer owes €8\.00\./);
-      await save("Record money");
+      await enter(order, "Take back", {});
+      await field("Record the right entry instead").check();
+      await field("Amount").fill("50");
+      assert.match(await review(), /-€58\.00.*€50\.00Afterwards: The buyer owes €8\.00\./);
+      await save("Take back");
       await page.getByText("Entry taken back").waitFor();
       await api("POST", `${order}/cancel`);
       await page.reload();
       await unsettled.getByText("You owe the buyer €50.00").waitFor();
-      assert.deepEqual(await unsettled.getByRole("button").allTextContents(), ["Record money"]);
+      assert.deepEqual(await unsettled.getByRole("button").allTextContents(), [
+        "Record money",
+        "Settle by hand",
+      ]);
     },
   );
 
-  await t.test("an unpaid buyer is handed no difference, and each instalment shows its amount", async () => {
-    const order = `orders/${(await api("POST", "orders", teapot)).number}`;
-    await api("POST", `${order}/payment`, { paid: "unpaid" });
-    for (const amountMinor of [400, 1_000])
-      await api("POST", `${order}/payment`, { paid: "elsewhere", amountMinor });
-    await enter(order, "Record money", { Amount: "4" });
-    await page.getByText("€6.00 more, €10.00 in all, in cash or by bank transfer").waitFor();
-    await choose({ Method: "cash" });
-    assert.match(await review(), /Afterwards: The buyer owes €50\.00\./);
-    await enter(order, "Exchange", { Teapot: "1" });
+  const deposit = async (amountMinor: number): Promise<string> => {
+    const order = `orders/${(await api("POST", "orders", { ...teapot, paid: "unpaid" })).number}`;
+    await api("POST", `${order}/movements`, { amountMinor, method: "cash" });
+    return order;
+  };
+
+  await t.test("a buyer who has paid a deposit is handed no difference beyond it", async () => {
+    await enter(await deposit(1_000), "Exchange", { Teapot: "1" });
     await pick("New items", "Cup");
     await field("Tax on Cup").selectOption("No tax");
     await pays("cash");
     await press("Review");
-    await dialog.getByText("The buyer still owes €54.00, so hand nothing over").waitFor();
+    await dialog.getByRole("alert").waitFor();
     await pays("unpaid");
     await review();
     await save("Exchange");
@@ -566,9 +546,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
   });
 
   await t.test("a buyer who has paid a deposit is handed no more than that", async () => {
-    const order = `orders/${(await api("POST", "orders", teapot)).number}`;
-    await api("POST", `${order}/payment`, { paid: "unpaid" });
-    await api("POST", `${order}/payment`, { paid: "elsewhere", amountMinor: 2_000 });
+    const order = await deposit(2_000);
     for (const [action, fields] of [
       ["Refund", { "Refund amount": "64" }],
       ["Return units", { Teapot: "1" }],
@@ -576,14 +554,14 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     ] as const) {
       await enter(order, action, fields);
       await field("Paid back").selectOption("cash");
-      await press("Review");
-      await dialog.getByText(/still owes €44\.00.*Choose “not yet”/).waitFor();
+      assert.match(await review(), /you hand back €20\.00 in cash/);
     }
     await field("Paid back").selectOption("");
     assert.match(await review(), /Afterwards: You owe the buyer €20\.00\./);
     await save("Cancel the order");
     await enter(order, "Settle by hand", {});
-    await save("Settle for good");
+    await press("Review");
+    await save("Settle by hand");
     await page.goto(`${market.url}/office#/cash`);
     await page.getByText("You owed the buyer €20.00.").waitFor();
   });
@@ -613,17 +591,6 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await api("POST", `${order}/fulfillments`, { lines: [{ line: 0, quantity: 2 }], location: "north" });
     await page.goto(`${market.url}/office#/${order}`);
     await page.getByText("shipped from north (2), to ship from south (2)").waitFor();
-  });
-
-  await t.test("an unpaid order shows no payout, and awaits no payment once it is cancelled", async () => {
-    const order = `orders/${(await api("POST", "orders", teapot)).number}`;
-    await api("POST", `${order}/payment`, { paid: "unpaid" });
-    const { version } = await api("GET", `${order}/purchase`);
-    await api("POST", `${order}/purchase/outcome`, { version, outcome: "shortfall", amountMinor: 6_400 });
-    await api("POST", `${order}/cancel`);
-    await page.goto(`${market.url}/office#/${order}`);
-    await page.getByText("no payment is recorded or due").waitFor();
-    assert.equal(await page.getByText(/^shortfall, /).count(), 0);
   });
 
   await t.test(
@@ -664,54 +631,6 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
           [before.number + 1, isSaved ? "first" : "second", "unpaid"],
         );
       }
-    },
-  );
-
-  await t.test(
-    "a failed transfer is checked again, paid in another way, or ended by a chargeback",
-    async () => {
-      const order = `orders/${(await api("POST", "orders", { ...teapot, reference: "pi_fail" })).number}`;
-      const fail = async (amountMinor: number): Promise<void> => {
-        const { version } = await api("GET", `${order}/purchase`);
-        await api("POST", `${order}/purchase/outcome`, {
-          version,
-          outcome: "failed",
-          amountMinor,
-          failedMinor: amountMinor,
-        });
-      };
-      for (const refundMinor of [1_000, 2_000]) await api("POST", `${order}/refunds`, { refundMinor });
-      await fail(3_000);
-      await enter(order, "Check again", {});
-      await save("Check again");
-      await unsettled.getByText("Check at your provider").waitFor();
-      await fail(3_000);
-      await enter(order, "Record money", {});
-      await choose({ Method: "cash" });
-      await review();
-      await page.route("**/movements", (route) => route.fetch().then(() => route.abort()), { times: 1 });
-      await press("Record money");
-      await dialog.getByText("It is not known whether this was done").waitFor();
-      await save("Record money");
-      await told("Now pay €30.00");
-      await api("POST", `${order}/refunds`, { refundMinor: 500 });
-      await fail(500);
-      await enter(order, "Record money", { Amount: "34" });
-      await choose({ Method: "chargeback" });
-      await press("Review");
-      await dialog.getByText("Enter €5.00 here, and any rest under “Refund”").waitFor();
-      await field("Amount").fill("5");
-      await review();
-      await save("Record money");
-      await enter(order, "Refund", { "Refund amount": "29" });
-      await choose({ "Paid back": "chargeback" });
-      await review();
-      await save("Refund");
-      assert.equal((await api("GET", `${order}/purchase`)).movedMinor, -3_500);
-      assert.partialDeepStrictEqual(await api("GET", order), {
-        refundedMinor: 6_400,
-        paidElsewhereMinor: 2_900,
-      });
     },
   );
 
@@ -784,16 +703,29 @@ test("staff who make card refunds find each under Unsettled", { skip: skipWithou
   await page.getByLabel("Your key").fill(secret);
   await page.keyboard.press("Enter");
   await page
-    .getByRole("row", { name: /^#0 ada .*\d:\d\d.* should total €10\.00\. Refund what is missing/ })
+    .getByRole("row", { name: /^#0 ada .*\d:\d\d.* You owe the buyer €10\.00\..* Refund it there/ })
     .waitFor();
   await page.getByTitle("Work waits here").filter({ hasText: "Unsettled" }).waitFor();
   await page.unrouteAll();
   await page.getByRole("link", { name: "#0" }).click();
   await page.getByRole("button", { name: "Mark as refunded" }).click();
-  await page.getByRole("dialog").getByText("payment “pi_1”").waitFor();
-  await page.getByRole("dialog").getByRole("button", { name: "Mark as refunded" }).click();
-  await page.getByText("Nothing is owed.").waitFor();
-  await page.getByRole("row", { name: /^Refunds at the provider confirmed as made/ }).waitFor();
+  const dialog = page.getByRole("dialog");
+  const amount = dialog.getByLabel("Amount that you refunded");
+  assert.equal(await amount.inputValue(), "");
+  for (const afterwards of ["You owe the buyer €5.00.", "Nothing is owed."]) {
+    await amount.fill("5");
+    await dialog.getByRole("button", { name: "Review" }).click();
+    await dialog.getByText(`Afterwards: ${afterwards}`).waitFor();
+    await dialog.getByRole("button", { name: "Mark as refunded" }).click();
+    await page.getByRole("main").locator("section").getByText(afterwards).first().waitFor();
+    await dialog.waitFor({ state: "detached" });
+    if (afterwards !== "Nothing is owed.")
+      await page.getByRole("button", { name: "Mark as refunded" }).click();
+  }
+  await page
+    .getByRole("row", { name: /^Money at the provider -€5\.00/ })
+    .nth(1)
+    .waitFor();
   await page.getByRole("link", { name: "Unsettled" }).click();
   await page.getByText("No refund is due").waitFor();
 });
@@ -826,7 +758,7 @@ test("a refund of 5.00 leaves a reversed return's debt open, until staff settle 
   await page.getByRole("button", { name: "Refund", exact: true }).click();
   await dialog.getByLabel("Refund amount").fill("5");
   await save("Refund", /\$89\.00 of a reversed refund stays open/);
-  await page.getByText("You may owe $89.00 from a reversed refund").waitFor();
+  await page.getByText("not made again").waitFor();
   await assertAccessible(page, "an open debt");
   await page.goto(`${world.url}/office#/orders`);
   await page.getByLabel("Reversed refund").selectOption("still owed");
@@ -836,7 +768,7 @@ test("a refund of 5.00 leaves a reversed return's debt open, until staff settle 
     .getByRole("row", { name: /reversed refund open/ })
     .getByRole("link", { name: "#0" })
     .click();
-  await page.getByRole("button", { name: "Correct refund 1", exact: true }).first().click();
+  await page.getByTitle("Correct refund 1 ").click();
   await save("Correct", /\$94\.00/);
   assert.equal((await api("GET /orders/0")).refundedMinor, 9_400);
   assert.deepEqual(await api("GET /orders?owed=true"), []);

@@ -1,5 +1,6 @@
 /** Tests in a real browser that a day at the counter ends with a cash book that equals the till and the bank statement. */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import {
   assertAccessible,
@@ -47,7 +48,7 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
     for (const [label, text] of Object.entries(fields)) {
       const field = dialog.getByLabel(label, { exact: true });
       const isList = (await field.evaluate(({ tagName }) => tagName)) === "SELECT";
-      await (isList ? field.selectOption(text) : field.fill(text));
+      await (isList ? field.selectOption(text) : text === "tick" ? field.check() : field.fill(text));
     }
   };
   const open = async (place: string, name: string, fields: Record<string, string> = {}): Promise<void> => {
@@ -61,27 +62,49 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
     await press(name);
     await dialog.waitFor({ state: "hidden" });
   };
+  const refused = async (): Promise<void> => {
+    await press("Review");
+    // The market's words for staff name no field of a request.
+    assert.doesNotMatch((await dialog.getByRole("alert").textContent()) ?? "", /Minor|"|POST/);
+  };
+  const takeBack = async (
+    order: string,
+    entry: string,
+    fields: Record<string, string> = {},
+  ): Promise<void> => {
+    await reopenOffice(page, `/${order}`, secret);
+    await page.getByTitle(`Take back: ${entry}`).click();
+    await fill(fields);
+  };
+  const replaces = { "Record the right entry instead": "tick" };
+  const loseReply = (url: string) =>
+    page.route(url, (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  const movementsOf = async (order: string): Promise<string[]> =>
+    (await api("GET", `${order}/purchase`)).movements.map(
+      ({ method, amountMinor }: { method: string; amountMinor: number }) => `${method} ${amountMinor}`,
+    );
+  const box = page.getByRole("region", { name: "Unsettled money" });
   const seeTotals = (text: RegExp) => page.locator(".figures", { hasText: text }).waitFor();
   await page.goto(`${market.url}/office`);
   await page.getByLabel("Your key").fill(secret);
   await page.keyboard.press("Enter");
   await page.getByRole("navigation").waitFor();
 
-  await t.test("a deposit in cash stays in the cash book when the rest comes by card", async () => {
+  await t.test("a deposit in cash and two cards all count", async () => {
     const order = await invoice("Vase", "ada");
     await open(order, "Record money", { Amount: "60", Method: "in cash" });
     await assertAccessible(page, "a movement");
     await save("Record money", "The buyer owes €40.00.");
-    await open(order, "Edit payment", { Paid: "provider", "Payment's id": "pi_1" });
-    assert.equal(await dialog.getByLabel("Amount").inputValue(), "40.00");
-    assert.equal(await dialog.getByRole("option", { name: "not yet" }).count(), 0);
-    await dialog.getByText("“Record money” stays, €60.00 in all.").waitFor();
-    await save("Save", "Nothing is owed.");
+    await open(order, "Record money", { Method: "provider", Amount: "10", "Payment's id": "pi_1" });
+    await save("Record money", "The buyer owes €30.00.");
+    await open(order, "Record money", { Method: "provider", "Payment's id": "pi_1" });
+    await refused();
+    await fill({ "Payment's id": "pi_2" });
+    await save("Record money", "Nothing is owed.");
     await page.getByRole("row", { name: /^Money came in €60\.00, in cash/ }).waitFor();
-    await page.getByRole("row", { name: /^Payment recorded €40\.00 in all/ }).waitFor();
-    await open(order, "Edit payment", { "Payment's id": "pi_2" });
-    await save("Save", "Nothing is owed.");
-    await page.getByRole("row", { name: /^Payment edited/ }).waitFor();
+    await page.getByRole("row", { name: /^Money at the provider €30\.00, pi_2/ }).waitFor();
+    await page.getByRole("row", { name: /^Received through the payment provider pi_1 .* €10\.00/ }).waitFor();
+    await assertAccessible(page, "the list of money");
     await open(order, "Refund", { "Refund amount": "0" });
     await press("Review");
     await dialog.getByText("The refund must be at least €0.01.").waitFor();
@@ -92,53 +115,55 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
     await save("Refund", "Nothing is owed.");
   });
 
-  await t.test("a deposit is handed back, and its wrong method is corrected afterwards", async () => {
-    const order = await invoice("Vase", "ben");
-    await open(order, "Record money", { Amount: "30", Method: "by bank transfer" });
-    await save("Record money", "The buyer owes €70.00.");
-    await open(order, "Cancel the order");
-    await save("Cancel the order", "You owe the buyer €30.00.");
-    await open(order, "Record money", { Method: "in cash" });
-    await save("Record money", "Nothing is owed.");
-    await told(/Now pay €30\.00 for order #\d+ in cash\./);
-    await open(order, "Record money", { Money: "comes in", Amount: "30", Method: "in cash" });
-    await fill({ "This corrects a mistake": "method", "It was entered as paid": "by bank transfer" });
-    await save("Record money", "Nothing is owed.");
-    await page.getByRole("row", { name: /^Method corrected €30\.00, in cash instead of by bank/ }).waitFor();
-  });
-
-  await t.test("a payment or a refund is not taken back under a method that it does not have", async () => {
-    const order = await invoice("Bowl", "cem");
-    const inCash = { movement: { method: "cash" } };
-    await api("POST", `${order}/payment`, { paid: "elsewhere", ...inCash });
-    await api("POST", `${order}/refunds`, { refundMinor: 800, paidElsewhere: true, ...inCash });
-    for (const [name, fields, submit] of [
-      ["Correct", { "Right amount": "0" }, "Correct"],
-      ["Edit payment", { Paid: "provider", "Payment's id": "pi_3" }, "Save"],
-    ] as const) {
-      await open(order, name, { ...fields, "It was entered as paid": "by bank transfer" });
+  await t.test(
+    "a cancellation hands back the deposit once, whose method is corrected afterwards",
+    async () => {
+      const order = await invoice("Vase", "ben");
+      await api("POST", `${order}/movements`, { amountMinor: 3_000, method: "bank" });
+      await open(order, "Cancel the order", { "Paid back": "in cash" });
       await press("Review");
-      await dialog.getByText("The cash book does not have these").waitFor();
-      await fill({ "It was entered as paid": "in cash" });
-      await save(submit, "Nothing is owed.");
-    }
-    await open(await invoice("Bowl", "dan"), "Edit payment", { Paid: "provider", "Payment's id": "pi_3" });
-    await press("Review");
-    await dialog.getByText("already has this payment's id").waitFor();
-    await fill({ "Payment's id": "pi_4" });
-    await save("Save", "Nothing is owed.");
+      await dialog.getByText("you hand back €30.00 in cash").waitFor();
+      for (const route of ["cancel", "movements"]) await loseReply(`**/${route}`);
+      await press("Cancel the order");
+      await dialog.getByText("It is not known whether this was done").waitFor();
+      await press("Cancel the order");
+      await told("Now pay €30.00 in cash. Afterwards: Nothing is owed.");
+      assert.deepEqual(await movementsOf(order), ["bank 3000", "cash -3000"]);
+      await takeBack(order, "Received by bank transfer", { ...replaces, Method: "in cash" });
+      await save("Take back", "Nothing is owed.");
+      assert.deepEqual(await movementsOf(order), ["bank 3000", "cash -3000", "bank -3000", "cash 3000"]);
+    },
+  );
+
+  await t.test("an assumed payment is stated, and is taken back under its own method", async () => {
+    const order = `orders/${(await api("POST", "orders", { name: "Bowl", quantity: 1 })).number}`;
+    await api("POST", `${order}/refunds`, { refundMinor: 800 });
+    await open(order, "Record money", { Paid: "in cash" });
+    await box.getByText(/pay nothing yet\. Say how order #\d+ was paid/).waitFor();
+    await save("Record money", "You owe the buyer €8.00.");
+    await takeBack(order, "Received in cash", { ...replaces, Method: "provider", "Payment's id": "pi_3" });
+    await save("Take back", "You owe the buyer €8.00. €8.00 goes back through your provider.");
+    await open(order, "Record money", { Method: "in cash", Amount: "8" });
+    await refused();
+    await open(order, "Mark as refunded", { "Amount that you refunded": "9" });
+    await refused();
+    await fill({ "Amount that you refunded": "8" });
+    await save("Mark as refunded", "Nothing is owed.");
   });
 
-  await t.test("one transfer pays two invoices", async () => {
+  await t.test("one transfer pays two invoices, and its excess is owed back", async () => {
     const [first, second] = [await invoice("Vase", "Olga Berg"), await invoice("Bowl", "Olga Berg")];
     const transfer = { Method: "by bank transfer", "Bank's reference": "TR 17" };
-    await open(first, "Record money", { Amount: "150", ...transfer });
-    await press("Review");
-    await dialog.getByText(/Enter €100\.00 here, and the rest on .*: #\d+ \(€50\.00\)\./).waitFor();
-    await fill({ Amount: "100" });
+    await open(first, "Record money", transfer);
     await save("Record money", "Nothing is owed.");
-    await open(second, "Record money", transfer);
+    await open(second, "Record money", { ...transfer, Amount: "55" });
+    await refused();
+    await fill({ "This is more than was owed": "tick" });
+    await save("Record money", "You owe the buyer €5.00.");
+    await box.getByText("More came in than was owed").waitFor();
+    await open(second, "Record money", { Method: "by bank transfer" });
     await save("Record money", "Nothing is owed.");
+    await told("Now pay €5.00 by bank transfer.");
     assert.deepEqual(await api("GET", "purchases"), []);
   });
 
@@ -184,36 +209,86 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
     },
   );
 
+  await t.test("a debtor is not erased unasked, and Unsettled is exported", async () => {
+    const order = await invoice("Bowl", "fay");
+    await open(order, "Erase the customer");
+    await dialog.getByText("The buyer owes €50.00.").waitFor();
+    await press("Erase for good");
+    await dialog.locator("p.failure").waitFor();
+    assert.equal((await api("GET", order)).customer, "fay");
+    await reopenOffice(page, "/unsettled", secret);
+    const [file] = await Promise.all([
+      page.waitForEvent("download"),
+      page.getByText("Export unsettled").click(),
+    ]);
+    assert.match(readFileSync(await file.path(), "utf8"), /^(?=.*fay).*50\.00/m);
+  });
+
+  await t.test("money from the till pays what the card cannot, once, and only while it is owed", async () => {
+    const order = await invoice("Vase", "hal");
+    await api("POST", `${order}/movements`, { amountMinor: 2_000, method: "provider", reference: "pi_hal" });
+    await api("POST", `${order}/movements`, { amountMinor: 8_000, method: "cash" });
+    for (const refundMinor of [2_000, 3_000]) await api("POST", `${order}/refunds`, { refundMinor });
+    const review = async (): Promise<void> => {
+      await open(order, "Record money", { Method: "in cash" });
+      await press("Review");
+      await dialog.getByText("Afterwards: You owe the buyer €20.00. €20.00 goes back through").waitFor();
+    };
+    await review();
+    await api("POST", `${order}/movements`, { amountMinor: -1_000, method: "cash" });
+    await press("Record money");
+    await dialog.getByRole("alert").waitFor();
+    await review();
+    await loseReply("**/movements");
+    await press("Record money");
+    await dialog.getByText("It is not known whether this was done").waitFor();
+    await press("Record money");
+    await told("Now pay €20.00 in cash.");
+    assert.deepEqual(await movementsOf(order), ["provider 2000", "cash 8000", "cash -1000", "cash -2000"]);
+    assert.equal((await api("GET", order)).paidElsewhereMinor, undefined);
+  });
+
+  await t.test("a sale by card and cash is entered once, even if replies are lost", async () => {
+    await open("orders", "Create order", { Items: "Bowl" });
+    await dialog.getByLabel("Items", { exact: true }).press("Enter");
+    await fill({ "Tax on Bowl": "No tax", Paid: "parts" });
+    await fill({ "Amount by card": "20", "Payment's id": "pi_till", "Amount in cash": "30" });
+    await press("Review");
+    await dialog.getByText(/provider€20\.00Received in cash€30\.00/).waitFor();
+    for (const route of ["orders", "movements"]) await loseReply(`**/${route}`);
+    const [before] = await api("GET", "orders?limit=1");
+    await press("Create order");
+    await dialog.getByText("It is not known whether this was done").waitFor();
+    await press("Create order");
+    await told(`Order #${before.number + 1} is placed. Nothing is owed.`);
+    assert.deepEqual(await movementsOf(`orders/${before.number + 1}`), ["provider 2000", "cash 3000"]);
+  });
+
   await t.test(
-    "money that pays a whole refund is recorded on it, once, and only while it is owed",
+    "staff look at other figures, try a failed refund again, and record a lost dispute",
     async () => {
-      const order = await invoice("Bowl", "hal");
-      await api("POST", `${order}/payment`, { paid: "elsewhere", movement: { method: "cash" } });
-      const swap = { return: [{ line: 0, quantity: 1 }], lines: [{ name: "Bowl", quantity: 1 }] };
-      const second = `orders/${(await api("POST", `${order}/exchange`, swap)).number}`;
-      await api("POST", `${second}/refunds`, { refundMinor: 800 });
-      const review = async (): Promise<void> => {
-        await open(second, "Record money", { Method: "by bank transfer", "Bank's reference": "TR 18" });
-        await press("Review");
-        await dialog.getByText("Afterwards: Nothing is owed.").waitFor();
+      const order = `orders/${(await api("POST", "orders", { name: "Bowl", quantity: 1, reference: "pi_ivy" })).number}`;
+      const refunds: object[] = [];
+      const copy = async () => {
+        const { version } = await api("GET", `${order}/purchase`);
+        const payments = [{ id: "pi_ivy", receivedMinor: 4_000, refunds }];
+        return (await api("POST", `${order}/purchase/copy`, { version, payments })).claim;
       };
-      await review();
-      // A colleague's entry on the other order leaves the revision of the refund's order as it is.
-      await api("POST", `${order}/movements`, { amountMinor: -100, method: "cash" });
-      await press("Record money");
-      await dialog.getByRole("alert").waitFor();
-      await api("POST", `${order}/movements`, { amountMinor: 100, method: "cash", correction: true });
-      await review();
-      await page.route("**/refunds/correct", (route) => route.fetch().then(() => route.abort()), {
-        times: 1,
-      });
-      await press("Record money");
-      await dialog.getByText("It is not known whether this was done").waitFor();
-      await press("Record money");
-      await told(/Now pay €8\.00 for order .* by bank transfer\. Afterwards: Nothing is owed\./);
-      assert.equal((await api("GET", second)).paidElsewhereMinor, 800);
-      await reopenOffice(page, "/cash", secret);
-      await page.getByRole("row", { name: /Refund.*TR 18 Bank.*-€8\.00/ }).waitFor();
+      await api("POST", `${order}/refunds`, { refundMinor: 3_000 });
+      assert.equal(await copy(), undefined);
+      for (const remedy of ["I have looked", "Try again"]) {
+        await open(order, remedy);
+        await save(remedy, "You owe the buyer €20.00. €20.00 goes back through your provider.");
+        const { amountMinor, key } = await copy();
+        await reopenOffice(page, `/${order}`, secret);
+        await box.getByText("€20.00 is under way. Do not pay it yourself.").waitFor();
+        refunds.push({ id: `re_${refunds.length}`, amountMinor, key, state: "failed" });
+        await copy();
+      }
+      await open(order, "Record money", { Method: "by a chargeback" });
+      await assertAccessible(page, "a failed refund");
+      await save("Record money", "Nothing is owed.");
+      await box.waitFor({ state: "detached" });
     },
   );
 
