@@ -1,6 +1,7 @@
 /**
- * A payout program that takes its amounts from the feed, retries what the provider refuses, and skips `money-moved`.
- * Staff pay what it has not, in the way that the market accepts. The buyer must get each refund once.
+ * A payout program that takes its amounts from the feed, deducts `money-moved`, and retries what the provider refuses.
+ * Staff mark what it has paid, and pay what it has not, in the way that the market accepts. The buyer must get each
+ * refund once.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,7 +9,7 @@ import { testSeed } from "../../scripts/test-seed.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { pick, seededRandom } from "../../src/lib/random.ts";
 import { shopFor } from "../../src/processes/frontend/test-support/shop.test-support.ts";
-import { sum } from "./provider-books.ts";
+import { sum } from "./stripe-shop.ts";
 
 type Shop = Awaited<ReturnType<typeof shopFor>>;
 
@@ -20,6 +21,7 @@ class Purchase {
   readonly #seenChanges = new Set<string>();
   /** The program's amounts to pay, by the refund's id. */
   readonly #queue = new Map<number, number>();
+  #movedMinor = 0;
   grantedMinor = 0;
   paidMinor = 0;
 
@@ -36,25 +38,22 @@ class Purchase {
     this.grantedMinor += refundMinor;
   }
 
-  /** `answer` is the provider's answer to each transfer of this round. An order's history is its part of the feed. */
-  async runProgram(answer: "settled" | "refused" | "failed"): Promise<void> {
-    for (const { id, kind, refund, reversal } of await this.#send("GET", "history")) {
+  /** An order's history is its part of the feed. */
+  async runProgram(isAccepted: boolean): Promise<void> {
+    for (const { id, kind, refund, reversal, moved } of await this.#send("GET", "history")) {
       if (this.#seenChanges.has(id)) continue;
       this.#seenChanges.add(id);
       if (kind === "order-refunded" && !refund.reference)
         this.#queue.set(refund.refundId, refund.refundMinor);
       if (kind === "refund-reversed") this.#queue.delete(reversal.refundId);
+      if (kind === "money-moved") this.#movedMinor += moved.amountMinor;
     }
-    if (answer === "settled") {
-      this.paidMinor += sum([...this.#queue.values()]);
-      this.#queue.clear();
-    }
-    const [{ version }, amountMinor] = [await this.#send("GET", "purchase"), sum([...this.#queue.values()])];
-    await this.#send("POST", "purchase/outcome", {
-      version,
-      amountMinor,
-      outcome: amountMinor ? answer : "settled",
-    });
+    const dueMinor = sum([...this.#queue.values()]) + this.#movedMinor;
+    if (!isAccepted || dueMinor <= 0) return;
+    this.paidMinor += dueMinor;
+    this.#queue.clear();
+    this.#movedMinor = 0;
+    await this.#send("POST", "movements", { amountMinor: -dueMinor, method: "provider" });
   }
 
   /** Returns whether anything was owed. Staff first try a movement, and follow its refusal. */
@@ -85,10 +84,10 @@ test("a program that goes by the feed's refunds pays none that staff have paid",
     const purchase = new Purchase(shop, number);
     for (let round = 0; round < 5; round++) {
       if (random() < 0.7) await purchase.refund(pick(random, [500, 1_000, 2_000]));
-      await purchase.runProgram(pick(random, ["settled", "refused", "failed"] as const));
+      await purchase.runProgram(random() < 0.4);
       if (random() < 0.6 && (await purchase.payInCash())) cashPayments++;
     }
-    await purchase.runProgram("settled");
+    await purchase.runProgram(true);
     assert.equal(purchase.paidMinor, purchase.grantedMinor, `order ${number}`);
   }
   assert.ok(cashPayments > 0);

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
@@ -16,9 +16,7 @@ export const thisCheckout = new URL("../../", import.meta.url);
 
 /** The first block of code in this language on the page about payouts. */
 export function codeInManual(checkout: URL, language: string): string | undefined {
-  // Releases have the page in different folders.
-  const path = present(globSync("docs/**/payouts.md", { cwd: checkout })[0], "the page about payouts");
-  const page = readFileSync(new URL(path, checkout), "utf8");
+  const page = readFileSync(new URL("docs/build/payouts.md", checkout), "utf8");
   return new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, "ms").exec(page)?.[1];
 }
 
@@ -32,13 +30,16 @@ export function startManualProgram(
 ) {
   const mock = JSON.stringify(mockAddress(standIn));
   const source = present(codeInManual(checkout, "js"), "the program")
-    .replace("bazaar-client", `${checkout}src/client/index.ts`)
+    .replace('"bazaar-client"', `"${checkout}src/client/index.ts"`)
+    .replace('"bazaar-client/stripe"', `"${checkout}src/client/stripe.ts"`)
     .replace('"stripe"', `"${import.meta.resolve("stripe")}"`)
     .replace("STRIPE_SECRET_KEY)", `STRIPE_SECRET_KEY, ${mock})`);
   assert.ok(source.includes(mock), "the program must call only the mock");
   const cwd = mkdtempSync(join(tmpdir(), "bazaar-payouts-"));
   writeFileSync(join(cwd, "pay.mjs"), source);
-  writeFileSync(join(cwd, "stripe-provider.ts"), codeInManual(checkout, "ts") ?? "");
+  // The manual of 2.0 has an adapter to copy.
+  const adapter = codeInManual(checkout, "ts");
+  if (adapter !== undefined) writeFileSync(join(cwd, "stripe-provider.ts"), adapter);
   if (position !== undefined) writeFileSync(join(cwd, "position"), position);
   const env = { BAZAAR_URL: url, BAZAAR_KEY: key, STRIPE_SECRET_KEY: standIn.secretKey };
   const child = spawn(process.execPath, ["pay.mjs"], { cwd, env });
@@ -66,7 +67,13 @@ export function startManualProgram(
   return {
     stop,
     until,
-    prints: (pattern: RegExp) => until(`${pattern}`, () => pattern.test(output.stdout)),
+    /** Waits until the program fails by itself, and returns its errors. */
+    async fails(): Promise<string> {
+      await eventually("the program to exit", () => hasExited(child), 120_000);
+      assert.deepEqual(await closed, [1, null]);
+      return output.stderr;
+    },
+    hasPrinted: (pattern: RegExp): boolean => pattern.test(output.stdout),
     reaches: (position: number) =>
       until(`position ${position}`, () => existsSync(file) && Number(readFileSync(file, "utf8")) >= position),
   };

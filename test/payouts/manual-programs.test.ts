@@ -1,5 +1,5 @@
 /**
- * The manual's payout programs of 1.0 and today follow unpaid orders, set-offs, stated amounts and movements.
+ * The manual's payout program follows unpaid orders, set-offs, stated amounts and movements.
  * The law: after each act, Stripe has refunded exactly what the buyer has paid beyond the value that they keep.
  */
 import assert from "node:assert/strict";
@@ -8,7 +8,6 @@ import { test } from "node:test";
 import { netBalanceMinor, type Session } from "../../examples/drop/demo/stand-in-session.ts";
 import { present } from "../../src/lib/assert.ts";
 import { codeInManual, startManualProgram, thisCheckout } from "./manual-program.ts";
-import { checkOutRelease, needsRelease } from "./old-release.ts";
 import { done, openStripeShop, type StripeShop } from "./stripe-shop.ts";
 
 /** Each history ends with a cancellation. The acts are those of `actsOf`. */
@@ -108,35 +107,32 @@ function actsOf({ market, ...shop }: StripeShop) {
   return { books, acts };
 }
 
-test("the manual shows the example shop's adapter", () => {
-  const adapter = readFileSync(new URL("examples/drop/shop/stripe-provider.ts", thisCheckout), "utf8");
-  assert.equal(codeInManual(thisCheckout, "ts"), adapter.replace('"bazaar"', '"bazaar-client"'));
+test("the guide to refunds has at most 1,800 words, and its program at most 15 lines", () => {
+  assert.ok(
+    readFileSync(new URL("docs/build/payouts.md", thisCheckout), "utf8").trim().split(/\s+/).length <= 1_800,
+  );
+  assert.ok(present(codeInManual(thisCheckout, "js"), "the program").trimEnd().split("\n").length <= 15);
 });
 
-for (const release of ["1.0", undefined] as const)
-  test(
-    `the program of ${release ?? "today"} refunds what the buyer has overpaid`,
-    release ? needsRelease(release) : {},
-    async (t) => {
-      const token = "the-token-of-the-operator";
-      const shop = await openStripeShop(t, { token });
-      const checkout = release ? checkOutRelease(t, release) : thisCheckout;
-      const program = startManualProgram(t, checkout, shop.url, token, shop.standIn);
-      const purchases = histories.map((history) => ({
-        history,
-        left: [...history.split(", "), "cancel"],
-        ...actsOf(shop),
-      }));
-      while (purchases.some(({ left }) => left.length > 0)) {
-        for (const { left, acts } of purchases) {
-          const [act, ...amounts] = left.shift()?.split(" ") ?? [];
-          if (act) await present(acts[act], act)(...amounts.map(Number));
-        }
-        await program.reaches(shop.market.position);
-        for (const { history, left, books } of purchases) {
-          books.atStripe = Math.max(0, Math.min(books.atStripe, books.value - books.cash));
-          assert.equal(netBalanceMinor(books.sessions), books.atStripe, `${history}; before [${left}]`);
-        }
-      }
-    },
-  );
+test("the guide's program refunds what the buyer has overpaid", async (t) => {
+  const token = "the-token-of-the-operator";
+  const shop = await openStripeShop(t, { token });
+  const program = startManualProgram(t, thisCheckout, shop.url, token, shop.standIn);
+  const purchases = histories.map((history) => ({
+    history,
+    left: [...history.split(", "), "cancel"],
+    ...actsOf(shop),
+  }));
+  while (purchases.some(({ left }) => left.length > 0)) {
+    for (const { left, acts } of purchases) {
+      const [act, ...amounts] = left.shift()?.split(" ") ?? [];
+      if (act) await present(acts[act], act)(...amounts.map(Number));
+    }
+    await program.reaches(shop.market.position);
+    for (const { history, left, books } of purchases) {
+      books.atStripe = Math.max(0, Math.min(books.atStripe, books.value - books.cash));
+      assert.equal(netBalanceMinor(books.sessions), books.atStripe, `${history}; before [${left}]`);
+    }
+  }
+  assert.ok(program.hasPrinted(/^\d+ { outcome: 'settled', amountMinor: 0 }$/m));
+});

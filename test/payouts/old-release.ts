@@ -1,4 +1,4 @@
-/** Takes the program, the example shop and the manual's payout program of an earlier release from git's history. */
+/** Takes the program, the client and the manual's payout program of an earlier release from git's history. */
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -20,14 +20,7 @@ export const needsRelease = (release: Release): { readonly skip: string | false 
     `git does not have the commit ${releaseCommits[release]}`,
 });
 
-const shopPaths = [
-  "examples/drop",
-  "src/client",
-  "src/lib",
-  "docs/*pay*.md",
-  "package.json",
-  "tsconfig.json",
-];
+const shopPaths = ["src/client", "src/lib", "docs/*pay*.md", "package.json", "tsconfig.json"];
 /** What the command `bazaar` needs besides. */
 export const programPaths = [...shopPaths, "bin", "src", "published"];
 

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { runInNewContext } from "node:vm";
-import Stripe from "stripe";
+import type Stripe from "stripe";
 import { readSection } from "../../src/ui/manual/read-section.test-support.ts";
-import { done, mockAddress, openStripeShop } from "./stripe-shop.ts";
+import { done, openStripeShop } from "./stripe-shop.ts";
 
 const page = readSection("docs/build/webhooks.md");
 const program = /`refund-mail.mjs`:\s+```js\n(.*?)```/s.exec(page)?.[1] ?? assert.fail("no program");
@@ -12,8 +12,7 @@ const program = /`refund-mail.mjs`:\s+```js\n(.*?)```/s.exec(page)?.[1] ?? asser
 /** Opens a shop with one order, for which the buyer has paid 25.00 through Stripe. */
 async function openShop(t: TestContext) {
   const shop = await openStripeShop(t);
-  const { market, provider, standIn } = shop;
-  const stripe = new Stripe(standIn.secretKey, { ...mockAddress(standIn), telemetry: false });
+  const { market, provider, standIn, stripe } = shop;
   const session = shop.charge(2_500);
   const number = await shop.order(2_500, { reference: session.payment });
   const printed: string[] = [];

@@ -1,14 +1,30 @@
 /** The client's loop and the adapter for Stripe, against a mock that replays a 500 for its key as Stripe does. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import * as fc from "fast-check";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { BazaarClient, type RunPayoutsOptions } from "../../src/client/index.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import type { WorldOptions } from "../../src/processes/frontend/test-support/fake-world.test-support.ts";
-import { sum } from "./provider-books.ts";
-import { stepwise } from "./stepwise.ts";
-import { openStripeShop } from "./stripe-shop.ts";
+import { done, openStripeShop, sum } from "./stripe-shop.ts";
+
+/** Returns a function that runs a program to its next pause. To crash the program, stop calling it. */
+function stepwise(run: (pause: () => Promise<void>) => Promise<never>): () => Promise<void> {
+  let paused = Promise.withResolvers<void>();
+  let resumed = Promise.withResolvers<void>();
+  const pause = (): Promise<void> => {
+    resumed = Promise.withResolvers();
+    paused.resolve();
+    return resumed.promise;
+  };
+  const ended = resumed.promise.then(() => run(pause));
+  return () => {
+    paused = Promise.withResolvers();
+    resumed.resolve();
+    return Promise.race([paused.promise, ended]);
+  };
+}
 
 async function openShop(t: TestContext, options?: WorldOptions) {
   const shop = await openStripeShop(t, options);
@@ -20,13 +36,13 @@ async function openShop(t: TestContext, options?: WorldOptions) {
     /** The order of each reported error. */
     errors,
     /** Starts a program. Each call of the result lets it retry once, and read one page. To crash it, stop calling. */
-    start: (more: Partial<RunPayoutsOptions> = {}, market = shop.market) =>
+    start: (more: Partial<RunPayoutsOptions> = {}, market = shop.market, provider = shop.provider) =>
       stepwise((pause) => {
         const write = (position: string): Promise<void> => {
           disk.position = position;
           return pause();
         };
-        return market.runPayouts(shop.provider, {
+        return market.runPayouts(provider, {
           position: { read: () => disk.position, write },
           retryMs: 0,
           start: 0,
@@ -45,7 +61,7 @@ async function openShop(t: TestContext, options?: WorldOptions) {
         refund: (amount: number) => shop.refund(number, amount),
         /** Asserts Stripe's transfers, and why the purchase is listed. */
         async shows(expected: readonly number[], need?: string): Promise<void> {
-          const { purchases } = await shop.market.purchasesInNeed({ order: number, unconfirmed: true });
+          const { purchases } = await shop.market.purchasesInNeed({ order: number });
           assert.deepEqual([transfers(), purchases[0]?.need?.reason], [expected, need]);
         },
       };
@@ -90,17 +106,19 @@ test("after a 500, a purchase keeps its key, and any program tries it again from
   await order.refund(10);
   await start()();
   order.session.serverError = undefined;
-  const [claimed, step] = [await market.purchase(order.number), start()];
   disk.position = `${market.position}`;
+  const step = start();
   await step();
   await step();
   await order.shows([], "transferring");
-  assert.deepEqual([errors, standIn.refundRepliesByKey.size], [[0, 0, 0], 1]);
+  assert.deepEqual([new Set(errors), standIn.refundRepliesByKey.size], [new Set([0]), 1]);
+  const claimed = await market.purchase(order.number);
   assert.ok(claimed.kind === "found");
+  await step();
   assert.partialDeepStrictEqual(
     await market.purchase(order.number),
     { purchase: claimed.purchase },
-    "retries record nothing",
+    "further retries record nothing",
   );
   standIn.refundRepliesByKey.clear();
   await step();
@@ -112,13 +130,14 @@ test("while a 500 may still be paid, no other refund makes the program pay, and 
   const act = fc.record({ amount: fc.integer({ min: 1, max: 20 }), isPaidInDashboard: fc.boolean() });
   const property = fc.property(fc.array(act, { minLength: 1, maxLength: 3 }), async (acts) => {
     const [{ session, refund, shows, transfers }, step] = [await buy(), start()];
-    const appear = (amount: number) =>
+    const appear = (amount: number, metadata = {}) =>
       session.refunds.push({
         id: `re_${session.refunds.length}`,
         payment_intent: session.payment,
         amount,
         currency: "usd",
         status: "succeeded",
+        metadata,
       });
     session.serverError = "before";
     await refund(100);
@@ -130,9 +149,9 @@ test("while a 500 may still be paid, no other refund makes the program pay, and 
       await step();
       await refund(amount);
       await step();
-      await shows(before, "transferring");
+      assert.deepEqual(transfers(), before);
     }
-    appear(100);
+    appear(100, { bazaar_key: `payout-${session.payment}-0` });
     standIn.refundRepliesByKey.clear();
     await step();
     assert.equal(sum(transfers()), 100 + sum(acts.map(({ amount }) => amount)));
@@ -141,25 +160,15 @@ test("while a 500 may still be paid, no other refund makes the program pay, and 
   await fc.assert(property, { numRuns: byDepth(3, 6, 100), seed: testSeed });
 });
 
-test("a payout that overlaps another program's is retried soon, and then at doubling intervals", async (t) => {
-  const { buy, start, market, provider, errors, disk } = await openShop(t);
+test("a payout that throws is retried soon, and then at doubling intervals", async (t) => {
+  const { buy, start, errors, disk, standIn } = await openShop(t);
   const [order, other] = [await buy(), await buy()];
   let nowMs = Math.ceil(performance.now());
   t.mock.method(performance, "now", () => nowMs);
   const step = start({ retryMs: 10_000 });
   await step();
+  order.session.serverError = "before";
   await order.refund(10);
-  // This program pauses after Stripe has paid, and before it releases its key.
-  const overlapping = stepwise((pause) => {
-    const refund: typeof provider.refund = async (...request) => {
-      const made = await provider.refund(...request);
-      await pause();
-      return made;
-    };
-    return market.payOut(order.number, { ...provider, refund }, { record: true });
-  });
-  await overlapping();
-  await order.refund(5);
   await step();
   const retriedAfter = async (ms: number): Promise<boolean> => {
     const before = errors.length;
@@ -176,46 +185,109 @@ test("a payout that overlaps another program's is retried soon, and then at doub
       `${pauseMs} ms`,
     );
   const held = Number(disk.position);
-  while (await overlapping());
+  order.session.serverError = undefined;
+  standIn.refundRepliesByKey.clear();
   assert.equal(await retriedAfter(10_000), false);
   assert.ok(Number(disk.position) > held);
-  await order.shows([10, 5]);
+  await order.shows([10]);
 });
 
-test("a refused refund that has grown waits until Stripe forgets its key", async (t) => {
-  const { buy, start, standIn } = await openShop(t);
-  const [{ session, refund, shows }, step] = [await buy(), start()];
-  session.nextRefund = "refused";
-  for (const need of ["refused", "transferring"]) {
-    await refund(10);
-    await step();
-    await shows([], need);
-  }
-  standIn.refundRepliesByKey.clear();
+test("the program works on four purchases at once, and on none twice at once", async (t) => {
+  const { buy, start, market, provider, exchange, refund } = await openShop(t);
+  const step = start({ retryMs: 60_000 }, market, {
+    ...provider,
+    async payments(purchase) {
+      const id = purchase.references.join();
+      if (reading.has(id)) overlaps.push(id);
+      most = Math.max(most, reading.add(id).size);
+      await sleep(25);
+      return await provider.payments(purchase).finally(() => reading.delete(id));
+    },
+  });
+  const [reading, overlaps, orders] = [new Set<string>(), [] as string[], [await buy()]];
+  let most = 0;
   await step();
-  await shows([], "refused");
+  while (orders.length < 6) orders.push(await buy());
+  for (const order of orders) await refund(await exchange(order.number, 6_000), 10);
+  await step();
+  assert.deepEqual([most, overlaps], [4, []]);
+  for (const order of orders) await order.shows([410]);
 });
 
-test("a purchase that cannot be read keeps its outcome, and is tried again without a further change", async (t) => {
-  const { buy, start, standIn, market, disk } = await openShop(t);
-  const [{ session, refund, shows }, step] = [await buy(), start()];
-  session.nextRefund = "failed";
+test("a refused refund stops its purchase, which is paid once staff try again and Stripe has forgotten the key", async (t) => {
+  const { buy, start, standIn, resume } = await openShop(t);
+  const [{ session, refund, shows, number }, step] = [await buy(), start()];
+  session.nextRefund = "refused";
   await refund(10);
   await step();
   session.nextRefund = "succeeded";
-  standIn.isThrottled = () => true;
+  await refund(10);
+  await step();
+  await shows([], "failed");
+  await resume(number);
+  await step();
+  await shows([], "transferring");
+  standIn.refundRepliesByKey.clear();
+  await step();
+  await shows([20]);
+});
+
+test("a purchase that cannot be read is tried again without a further change", async (t) => {
+  const { buy, start, standIn, market, disk } = await openShop(t);
+  const [{ refund, shows }, step] = [await buy(), start()];
+  await step();
+  standIn.isThrottled = (request) => request.includes("payment_intents");
   await refund(5);
   const refundedAt = market.position;
   await step();
-  await shows([10], "failed");
+  await shows([], "unconfirmed");
   assert.ok(Number(disk.position) < refundedAt);
   standIn.isThrottled = () => false;
   await step();
-  await shows([10, 5], "failed");
+  await shows([5]);
   assert.ok(Number(disk.position) >= refundedAt);
 });
 
-test("after a restore, refunds from before its moment are compared again, but none from before the start", async (t) => {
+test("without a webhook, the program notices an ended refund, a late failure and a dashboard refund", async (t) => {
+  const { buy, start, standIn, market, charge, refundInDashboard } = await openShop(t);
+  const [slow, failing, deposit, step] = [
+    await buy(),
+    await buy(),
+    await buy({ reference: undefined, paid: "unpaid" }),
+    start(),
+  ];
+  const further = charge(6_400);
+  await done(
+    market.recordMovement(deposit.number, {
+      amountMinor: 6_400,
+      method: "provider",
+      reference: further.payment,
+    }),
+  );
+  slow.session.nextRefund = "pending";
+  for (const { refund } of [slow, failing]) await refund(10);
+  await step();
+  await slow.shows([10], "transferring");
+  await failing.shows([10]);
+  standIn.endRefunds(slow.session, "succeeded");
+  standIn.endRefunds(failing.session, "failed", "succeeded");
+  await refundInDashboard(further, 20);
+  await step();
+  await slow.shows([10]);
+  await failing.shows([10], "failed");
+  await deposit.shows([], "shortfall");
+
+  await step();
+  const requests = t.mock.method(standIn, "isThrottled").mock;
+  await step();
+  assert.deepEqual(
+    requests.calls.flatMap((call) => call.arguments),
+    ["GET /v1/events"],
+    "an idle program reads only events",
+  );
+});
+
+test("after a restore, refunds from before its moment are paid, but none from before the start", async (t) => {
   const restoration = { backupPosition: 1_000, backupOrders: 3, resumedAfter: 2_000 };
   const { buy, start, market, exchange, disk, errors } = await openShop(t, { restorations: [restoration] });
   const [early, late] = [await buy(), await buy()];
@@ -229,31 +301,24 @@ test("after a restore, refunds from before its moment are compared again, but no
   assert.deepEqual([early.transfers(), late.transfers(), errors], [[], [10], [undefined]]);
 });
 
-test("the adapter counts only the payments that Stripe knows for the purchase", async (t) => {
-  const { buy, start, market, charge, exchange, refund, order } = await openShop(t);
-  const stranger = charge(500, { differenceOf: "pi_other" });
-  const forged = await buy({ metadata: { pi_x: "paid", [stranger.payment]: "paid" } });
-  const [mixed, linked] = [await buy(), await buy()];
-  await forged.refund(10);
-  await refund(await exchange(mixed.number, 8_400, { reference: "PAYPAL-1" }), 10);
-  const difference = charge(2_000, { differenceOf: linked.session.payment });
-  await market.changeOrder(linked.number, { metadata: { [difference.payment]: "paid" } });
-  await refund(await exchange(linked.number, 8_400), 2_010);
-  const bySession = await refund(await order(100, { reference: charge(100).id }), 10);
-  await start()();
-  await forged.shows([10]);
-  await mixed.shows([], "no-payment");
-  await linked.shows([10]);
-  assert.deepEqual([stranger.refunds, difference.refunds[0]?.amount], [[], 2_000]);
-  assert.partialDeepStrictEqual(await market.purchase(bySession), {
-    purchase: { need: { reason: "no-payment" } },
-  });
+test("an adapter of 2.0, and the option to record nothing, are refused with the upgrade step", async (t) => {
+  const { buy, start, market, provider } = await openShop(t);
+  const { number, refund, shows } = await buy();
+  await refund(10);
+  const [old, refusal] = [
+    { ...provider, acknowledge() {} },
+    { name: "TypeError", message: /bazaar-client\/stripe/ },
+  ];
+  await assert.rejects(market.payOut(number, old), refusal);
+  await assert.rejects(start({}, market, old), refusal);
+  await assert.rejects(market.payOut(number, provider, { record: false as never }), refusal);
+  await shows([], "unconfirmed");
 });
 
 test("the program ends if it is aborted, if its key lacks a scope, or if its position is invalid", async (t) => {
   const { buy, start, market, url, disk } = await openShop(t, { token: "the-token-of-the-operator" });
-  const [first, second] = [await buy(), await buy()];
-  for (const each of [first, second]) await each.refund(10);
+  const orders = await Array.fromAsync({ length: 5 }, () => buy());
+  for (const each of orders) await each.refund(10);
   const key = await market.addKey({ name: "reader", scopes: ["read"] });
   assert.ok(key.kind === "added");
   const reader = new BazaarClient({ url, token: key.secret });
@@ -261,7 +326,10 @@ test("the program ends if it is aborted, if its key lacks a scope, or if its pos
   await assert.rejects(start({}, reader), { code: "not-authorised", message: /checkout/ });
   const stop = new AbortController();
   await assert.rejects(start({ signal: stop.signal, onPayout: () => stop.abort() }), { name: "AbortError" });
-  assert.deepEqual([first.transfers(), second.transfers(), disk.position], [[10], [], undefined]);
+  assert.deepEqual(
+    [orders.flatMap((each) => each.transfers()), disk.position],
+    [[10, 10, 10, 10], undefined],
+  );
   disk.position = "yesterday";
   await assert.rejects(start(), { status: 400, message: /after/ });
 });

@@ -4,8 +4,9 @@ import type { TestContext } from "node:test";
 import Stripe from "stripe";
 import { parseSessionForm, type Session } from "../../examples/drop/demo/stand-in-session.ts";
 import { StripeStandIn } from "../../examples/drop/demo/stripe-stand-in.ts";
-import { stripeProvider } from "../../examples/drop/shop/stripe-provider.ts";
+import { eventually } from "../../lab/harness/wait.ts";
 import { BazaarClient, type Order, type Refused } from "../../src/client/index.ts";
+import { stripeProvider } from "../../src/client/stripe.ts";
 import type { WorldOptions } from "../../src/processes/frontend/test-support/fake-world.test-support.ts";
 import { shopFor } from "../../src/processes/frontend/test-support/shop.test-support.ts";
 
@@ -20,12 +21,37 @@ export async function done(write: Promise<{ readonly order: Order } | Refused>):
   return result.order.number;
 }
 
+export const sum = (amounts: readonly number[]): number => amounts.reduce((a, b) => a + b, 0);
+
+/** Staff say that they have looked at a stopped purchase. */
+export async function resume(market: BazaarClient, number: number): Promise<number> {
+  const found = await market.purchase(number);
+  assert.ok(found.kind === "found");
+  return await done(market.resumePurchase(number, { version: found.purchase.version }));
+}
+
+/** After an upgrade, staff look at each purchase for which a transfer of 2.0 may have been under way. Returns their orders. */
+export async function resumeUnchecked(market: BazaarClient): Promise<number[]> {
+  const resumed: number[] = [];
+  await eventually("no unchecked purchase", async () => {
+    const listed = await Array.fromAsync(market.eachPurchaseInNeed());
+    const unchecked = listed.filter(({ balance }) => balance.stop === "unchecked");
+    for (const {
+      orders: [number = 0],
+      version,
+    } of unchecked)
+      if ((await market.resumePurchase(number, { version })).kind === "changed") resumed.push(number);
+    return unchecked.length === 0;
+  });
+  return resumed;
+}
+
 /** A buyer pays at Stripe. The payment's id is `pi_` followed by `name`. */
 export function addPayment(
   standIn: StripeStandIn,
   name: string,
   amountMinor: number,
-  { paymentMetadata = {}, currency = "usd" } = {},
+  { currency = "usd" } = {},
 ): Session {
   const form = new URLSearchParams({
     expires_at: `${Date.now() / 1_000 + 3_600}`,
@@ -34,7 +60,7 @@ export function addPayment(
     cancel_url: "/",
   });
   const blank = parseSessionForm(form, `cs_${name}`, `pi_${name}`);
-  const session: Session = { ...blank, subtotal: amountMinor, paymentMetadata, state: "paid" };
+  const session: Session = { ...blank, subtotal: amountMinor, state: "paid" };
   standIn.sessions.set(session.id, session);
   return session;
 }
@@ -49,6 +75,11 @@ export async function openStripeShop(t: TestContext, options: WorldOptions = {})
     standIn.close();
     return market.close();
   });
+  const stripe = new Stripe(standIn.secretKey, {
+    ...mockAddress(standIn),
+    telemetry: false,
+    maxNetworkRetries: 0,
+  });
   let count = 0;
 
   async function newLine(priceMinor: number, quantity = 1) {
@@ -62,12 +93,10 @@ export async function openStripeShop(t: TestContext, options: WorldOptions = {})
     upgrade,
     market,
     standIn,
-    provider: stripeProvider(
-      new Stripe(standIn.secretKey, { ...mockAddress(standIn), telemetry: false }),
-      market,
-    ),
-    charge: (amountMinor: number, paymentMetadata = {}, currency = "usd"): Session =>
-      addPayment(standIn, `${++count}`, amountMinor, { paymentMetadata, currency }),
+    stripe,
+    provider: stripeProvider(stripe),
+    charge: (amountMinor: number, currency = "usd"): Session =>
+      addPayment(standIn, `${++count}`, amountMinor, { currency }),
     order: async (priceMinor: number, more = {}, quantity = 1): Promise<number> =>
       done(market.order({ ...(await newLine(priceMinor, quantity)), ...more })),
     exchange: async (number: number, priceMinor: number, more = {}): Promise<number> =>
@@ -80,6 +109,9 @@ export async function openStripeShop(t: TestContext, options: WorldOptions = {})
       ),
     refund: (number: number, refundMinor: number): Promise<number> =>
       done(market.refundOrder(number, { refundMinor })),
+    resume: (number: number): Promise<number> => resume(market, number),
+    refundInDashboard: ({ payment }: Session, amount: number) =>
+      stripe.refunds.create({ payment_intent: payment, amount }),
   };
 }
 export type StripeShop = Awaited<ReturnType<typeof openStripeShop>>;

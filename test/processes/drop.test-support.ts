@@ -17,24 +17,20 @@ export interface Program {
 }
 
 const outputTimeoutMs = 120_000;
+const root = new URL("../../", import.meta.url);
 
 /**
- * A module hook that resolves `import "bazaar"` to the sources, because `dist/` may be stale since the last `npm ci`.
+ * A module hook that resolves `bazaar` and `bazaar/stripe` to the sources, because `dist/` may be stale since the last `npm ci`.
  */
-const sourceResolverHook = (root: URL): string => `
+const sourceResolverHook = `
 import { registerHooks } from "node:module";
-const source = ${JSON.stringify(new URL("src/client/index.ts", root))};
-registerHooks({ resolve: (name, context, next) => next(name === "bazaar" ? source : name, context) });`;
+const sources = ${JSON.stringify({ bazaar: new URL("src/client/index.ts", root), "bazaar/stripe": new URL("src/client/stripe.ts", root) })};
+registerHooks({ resolve: (name, context, next) => next(sources[name] ?? name, context) });`;
 
-/** Starts one of the example's programs as a child process. `file` is relative to examples/drop in the checkout `root`. */
-export function startDropProgram(
-  file: string,
-  words: readonly string[],
-  variables: object = {},
-  root = new URL("../../", import.meta.url),
-): Program {
+/** Starts one of the example's programs as a child process. `file` is relative to examples/drop. */
+export function startDropProgram(file: string, words: readonly string[], variables: object = {}): Program {
   const path = fileURLToPath(new URL(`examples/drop/${file}`, root));
-  const hook = `--import=data:text/javascript,${encodeURIComponent(sourceResolverHook(root))}`;
+  const hook = `--import=data:text/javascript,${encodeURIComponent(sourceResolverHook)}`;
   const child = spawn(process.execPath, [hook, path, ...words], {
     env: { ...process.env, ...variables },
     stdio: ["ignore", "pipe", "pipe"],

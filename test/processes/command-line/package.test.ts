@@ -154,6 +154,29 @@ test("the bazaar-client package installs without dependencies, is under 1 MB, an
   await shop.run(`'${esbuild}' shop/shop.mjs --bundle --platform=browser --format=esm --outfile=page.js`);
 });
 
+test("both packages export the adapter for Stripe, whose declarations need no `stripe` and accept its client", async () => {
+  const imports = (name: string): string => `import { stripeProvider } from "${name}/stripe";
+    import type { PaymentProvider } from "${name}";
+    export const provider: PaymentProvider = stripeProvider(undefined as never);
+    console.log(Object.keys(provider).join());`;
+  for (const name of ["bazaar", "bazaar-client"])
+    for (const extension of ["mts", "cts"])
+      writeFileSync(join(terminal.directory, `adapter-${name}.${extension}`), imports(name));
+  assert(!existsSync(join(terminal.directory, "node_modules/stripe")));
+  const strictly = `${tsc} --ignoreConfig --strict --target es2022 --module node16`;
+  await terminal.run(`${strictly} adapter-*.?ts`);
+  assert.equal(
+    await terminal.run("for file in adapter-*.?js; do node --no-experimental-require-module $file; done"),
+    "payments,refund,changedPayments\n".repeat(4),
+  );
+  symlinkSync(join(root, "node_modules/stripe"), join(terminal.directory, "node_modules/stripe"));
+  const typed = `import { stripeProvider } from "bazaar-client/stripe";
+    import Stripe from "stripe";
+    stripeProvider(new Stripe("sk_test"));`;
+  writeFileSync(join(terminal.directory, "with-stripe.mts"), typed);
+  await terminal.run(`${strictly} --skipLibCheck --types node --noEmit with-stripe.mts`);
+});
+
 test("the programs of the guide to one's own shop also compile as TypeScript", async () => {
   const guide = readFileSync(join(root, "docs/build/own-shop.md"), "utf8");
   const programs = [...guide.matchAll(/`([\w-]+)\.mjs`[^`]*(?:`npx[^`]*`[^`]*)?^```js\n([\s\S]*?)^```/gm)];

@@ -1,15 +1,16 @@
-/** Staff refund and correct, while the example shop, that of 1.0, and the manual's program pay through a mock of Stripe. */
+/** Staff refund and correct, while the example shop and the manual's program pay through a mock of Stripe. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { netBalanceMinor } from "../../../examples/drop/demo/stand-in-session.ts";
+import { eventually } from "../../../lab/harness/wait.ts";
 import { startManualProgram, thisCheckout } from "../../payouts/manual-program.ts";
-import { checkOutRelease, needsRelease } from "../../payouts/old-release.ts";
-import { startDropShop } from "./drop-shop.test-support.ts";
+import { resume } from "../../payouts/stripe-shop.ts";
+import { startDropShop, waitTimeoutMs } from "./drop-shop.test-support.ts";
 
 test("refunds are paid out once", async (t) => {
   const drop = await startDropShop(t);
   const { operator, standIn, lines, refundInDashboard } = drop;
-  let shop = await drop.startShop();
+  const shop = await drop.startShop();
 
   /** Why the back office lists a purchase, with the amount. */
   async function needOf(order: number): Promise<string> {
@@ -31,7 +32,7 @@ test("refunds are paid out once", async (t) => {
       correct: (refundId: number, right: object) =>
         send(operator.correctRefund(number, { refundId, ...right })),
       takeBack: (more = {}) => send(operator.returnUnits(number, { lines, ...more })),
-      /** Asserts Stripe's transfers, including failed ones, and the purchase's need, or a released shop's note. */
+      /** Asserts Stripe's transfers, including failed ones, and the purchase's need. */
       async shows(transfers: readonly number[], note = /^$/): Promise<void> {
         await drop.caughtUp();
         await drop.delivered(session);
@@ -39,7 +40,6 @@ test("refunds are paid out once", async (t) => {
           session.refunds.map(({ amount }) => amount),
           transfers,
         );
-        for (const { metadata } of await buyer.orders()) assert.equal(metadata?.payout, undefined);
         assert.match(await needOf(number), note);
       },
     };
@@ -61,32 +61,29 @@ test("refunds are paid out once", async (t) => {
     for (const paidElsewhere of [true, false]) {
       await operator.refundOrder(sold.order.number, { refundMinor: 100, paidElsewhere });
       await drop.caughtUp();
-      assert.equal(await needOf(sold.order.number), `no-payment ${paidElsewhere ? 0 : 100}`);
+      assert.equal(await needOf(sold.order.number), paidElsewhere ? "" : "no-payment 100");
     }
   });
 
-  for (const isRetried of [true, false])
-    await t.test(
-      `a failed transfer is listed until staff ${isRetried ? "retry it" : "pay otherwise"}, and other refunds are paid`,
-      async () => {
-        const order = await buy();
-        order.session.nextRefund = "pending";
-        await order.takeBack();
-        await order.shows([14_900]);
-        order.session.nextRefund = "succeeded";
-        standIn.endRefunds(order.session, "failed");
-        await order.shows([14_900], /failed 14900$/);
-        await order.refund(90);
-        await order.shows([14_900, 90], /failed 14900$/);
-        await (isRetried
-          ? refundInDashboard(order.session, 14_900)
-          : order.correct(1, { paidElsewhere: true }));
-        const transfers = isRetried ? [14_900, 90, 14_900] : [14_900, 90];
-        await order.shows(transfers);
-        await operator.cancelOrder(order.number);
-        await order.shows([...transfers, 400]);
-      },
-    );
+  for (const way of ["try again", "refund in the dashboard", "pay in cash"])
+    await t.test(`a failed transfer stops its purchase until staff ${way}`, async () => {
+      const order = await buy();
+      order.session.nextRefund = "pending";
+      await order.takeBack();
+      await order.shows([14_900], /transferring 14900$/);
+      order.session.nextRefund = "succeeded";
+      standIn.endRefunds(order.session, "failed");
+      await order.shows([14_900], /failed 14900$/);
+      await order.refund(90);
+      await order.shows([14_900], /failed 14990$/);
+      if (way === "try again") await resume(operator, order.number);
+      else if (way === "refund in the dashboard") await refundInDashboard(order.session, 14_990);
+      else await operator.recordMovement(order.number, { amountMinor: -14_990, method: "cash" });
+      const transfers = way === "pay in cash" ? [14_900] : [14_900, 14_990];
+      await order.shows(transfers);
+      await operator.cancelOrder(order.number);
+      await order.shows([...transfers, 400]);
+    });
 
   await t.test("a failed refund that staff withdraw and later record again is paid", async () => {
     const order = await buy();
@@ -127,19 +124,21 @@ test("refunds are paid out once", async (t) => {
     order.session.dispute = "needs_response";
     await order.refund(1_000, { reference: "du_1", paidElsewhere: true, line: 0 });
     await order.takeBack();
-    await order.shows([], /refused 13900$/);
+    await order.shows([], /failed 13900$/);
     order.session.dispute = "won";
     await order.correct(1, { refundMinor: 0 });
+    await resume(operator, order.number);
     await order.shows([14_900]);
   });
 
   await t.test("the link does not collect a difference that staff collect", async () => {
     const order = await buy();
     const dearer = await drop.exchange(order.number, 16_900);
-    for (const payment of [{ paid: "unpaid" }, { paid: "elsewhere", amountMinor: 1_500 }] as const) {
-      assert.equal((await operator.setPayment(dearer, payment)).kind, "changed");
-      assert.match(await order.buyer.followLink(dearer), /^409 There is nothing to pay/);
-    }
+    assert.equal(
+      (await operator.setPayment(dearer, { paid: "elsewhere", amountMinor: 1_500 })).kind,
+      "changed",
+    );
+    assert.match(await order.buyer.followLink(dearer), /^409 There is nothing to pay/);
   });
 
   await t.test("a payment that is larger than its order is listed, and nothing is paid from it", async () => {
@@ -147,7 +146,7 @@ test("refunds are paid out once", async (t) => {
     await operator.setPayment(larger.number, { paid: "elsewhere" });
     await operator.setPayment(order.number, { paid: "provider", reference: `${larger.session.payment}` });
     await order.refund(100);
-    await order.shows([], /surplus 4710$/);
+    await order.shows([], /^differs/);
     assert.deepEqual(larger.session.refunds, []);
     await operator.setPayment(order.number, { paid: "provider", reference: `${order.session.payment}` });
     await order.shows([100]);
@@ -161,71 +160,41 @@ test("refunds are paid out once", async (t) => {
       const difference = await order.buyer.openDifference(dearer);
       await drop.pay(difference);
       await operator.setPayment(order.number, { paid: "elsewhere" });
-      await operator.setPayment(dearer, { paid: "provider", reference: `${difference.payment}` });
       await operator.cancelOrder(dearer);
       await order.shows([], /exceeds-payments 14900$/);
       assert.deepEqual(await drop.refunded(difference), [2_000]);
     },
   );
 
-  /** Today's shop and those of 0.7 and 0.8 must pass this. */
-  async function assertFollowsCorrections(): Promise<void> {
-    const order = await buy();
-    const copy = await operator.order({ name: "FishCo", quantity: 1, reference: `${order.session.payment}` });
-    assert.ok(copy.kind === "placed");
-    await operator.cancelOrder(copy.order.number);
-    await order.refund(490, { of: "shipping" });
-    await order.shows([], /may be unpaid|shared 490$/);
-    await operator.setPayment(copy.order.number, { paid: "unpaid" });
-    await order.shows([490]);
-    const cheaper = await operator.exchange(order.number, {
-      return: lines,
-      lines: [{ name: "FishCo", quantity: 1 }],
-      adjustments: [],
-      paidElsewhere: true,
-    });
-    assert.equal(cheaper.kind, "placed");
-    await drop.act(order.session, "repeat");
-    await order.shows([490]);
-  }
-
   await t.test(
     "a shared payment waits for its correction, and a difference in cash is not paid",
-    assertFollowsCorrections,
+    async () => {
+      const order = await buy();
+      const copy = await operator.order({
+        name: "FishCo",
+        quantity: 1,
+        reference: `${order.session.payment}`,
+      });
+      assert.ok(copy.kind === "placed");
+      await operator.cancelOrder(copy.order.number);
+      await order.refund(490, { of: "shipping" });
+      await order.shows([], /shared 490$/);
+      await operator.setPayment(copy.order.number, { paid: "unpaid" });
+      await order.shows([490]);
+      const cheaper = await operator.exchange(order.number, {
+        return: lines,
+        lines: [{ name: "FishCo", quantity: 1 }],
+        adjustments: [],
+        paidElsewhere: true,
+      });
+      assert.equal(cheaper.kind, "placed");
+      await drop.act(order.session, "repeat");
+      await order.shows([490]);
+    },
   );
 
-  await t.test("the example shop of 1.0, with its own client", needsRelease("1.0"), async () => {
-    await shop.stop("SIGKILL");
-    shop = await drop.startShop(checkOutRelease(t, "1.0"));
-    const order = await buy();
-    await order.refund(100, { of: "shipping", paidElsewhere: true });
-    await order.shows([]);
-    order.session.nextRefund = "failed";
-    await order.correct(1, { paidElsewhere: false });
-    await order.shows([100], /failed 100$/);
-    order.session.nextRefund = "succeeded";
-    await refundInDashboard(order.session, 100);
-    await order.shows([100, 100]);
-    const dearer = await drop.exchange(order.number, 16_900);
-    const difference = await order.buyer.openDifference(dearer);
-    await drop.pay(difference);
-    await operator.returnUnits(dearer, { lines });
-    await order.shows([100, 100, 14_900]);
-    assert.deepEqual(await drop.refunded(difference), [2_000]);
-    await assertFollowsCorrections();
-
-    const setOff = await buy();
-    const unpaid = await drop.exchange(setOff.number, 17_900);
-    await operator.setPayment(unpaid, { paid: "unpaid" });
-    await operator.refundOrder(unpaid, { refundMinor: 2_000 });
-    await operator.setPayment(unpaid, { paid: "elsewhere", amountMinor: 1_000 });
-    await setOff.shows([]);
-    await operator.refundOrder(unpaid, { refundMinor: 500 });
-    await setOff.shows([500]);
-  });
-
   await t.test(
-    "the program in docs/build/payouts.md pays once, although it and that of 1.0 both read the whole feed",
+    "the program in docs/build/payouts.md pays once, although two copies read the whole feed",
     async (part) => {
       const earlier = [...standIn.sessions.values()];
       const [plain, failing, disputed] = [await buy(), await buy(), await buy()];
@@ -234,32 +203,36 @@ test("refunds are paid out once", async (t) => {
       standIn.refundRepliesByKey.clear();
       const key = await operator.addKey({ name: "payouts", scopes: ["read", "checkout"] });
       assert.ok(key.kind === "added");
-      const programs = [
-        thisCheckout,
-        needsRelease("1.0").skip ? thisCheckout : checkOutRelease(t, "1.0"),
-      ].map((checkout) => startManualProgram(part, checkout, drop.market.url, key.secret, standIn, "0"));
+      const programs = [1, 2].map(() =>
+        startManualProgram(part, thisCheckout, drop.market.url, key.secret, standIn, "0"),
+      );
       const say = async (number: number, outcome: string, amount = 0): Promise<void> => {
         const line = new RegExp(`^${number} { outcome: '${outcome}', amountMinor: ${amount}\\b`, "m");
-        for (const program of programs) await program.prints(line);
+        await eventually(
+          `${line}`,
+          () => programs.some((program) => program.hasPrinted(line)),
+          waitTimeoutMs,
+        );
       };
 
       failing.session.nextRefund = "failed";
       await failing.takeBack();
-      await say(failing.number, "failed", 14_900);
+      await say(failing.number, "stopped", 14_900);
       failing.session.nextRefund = "succeeded";
       await failing.correct(1, { paidElsewhere: true });
-      await say(failing.number, "settled");
       await operator.cancelOrder(failing.number);
+      await say(failing.number, "settled");
       await refundInDashboard(plain.session, 490);
       await plain.refund(490, { of: "shipping" });
-      await say(await drop.exchange(plain.number, 12_000), "settled");
+      await drop.exchange(plain.number, 12_000);
       disputed.session.dispute = "lost";
       await disputed.takeBack();
-      await say(disputed.number, "refused", 14_900);
+      await say(disputed.number, "stopped", 14_900);
       const manual = await operator.order({ name: "FishCo", quantity: 1, reference: "cash" });
       assert.ok(manual.kind === "placed");
       await operator.cancelOrder(manual.order.number);
-      await say(manual.order.number, "unknown");
+      await say(manual.order.number, "stopped", manual.order.totalMinor);
+      for (const program of programs) await program.reaches(operator.position);
       assert.deepEqual(
         [plain, failing, disputed].map(({ session }) => session.refunds.map(({ amount }) => amount)),
         [[490, 2_900], [14_900, 490], []],

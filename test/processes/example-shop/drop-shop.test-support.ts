@@ -13,7 +13,7 @@ import { registerCleanup, startMarket } from "../market.test-support.ts";
 
 export const waitTimeoutMs = 60_000;
 
-/** The shop itself runs once `startShop` is called, by default from this checkout. */
+/** The shop itself runs once `startShop` is called. */
 export async function startDropShop(t: TestContext) {
   const token = "the-token-of-the-operator";
   const market = await startMarket(t, {
@@ -31,23 +31,18 @@ export async function startDropShop(t: TestContext) {
   registerCleanup(t, () => standIn.close());
 
   let shop: Program;
-  const startShop = async (root?: URL) => {
-    const program = startDropProgram(
-      "shop/server.ts",
-      [],
-      {
-        SHOP_URL: url,
-        PORT: port,
-        BAZAAR_URL: market.url,
-        BAZAAR_KEY: key.secret,
-        SALE: "drop",
-        POSITION_FILE: market.file("position.txt"),
-        STRIPE_URL: standIn.url,
-        STRIPE_SECRET_KEY: standIn.secretKey,
-        STRIPE_WEBHOOK_SECRET: standIn.webhookSecret,
-      },
-      root,
-    );
+  const startShop = async () => {
+    const program = startDropProgram("shop/server.ts", [], {
+      SHOP_URL: url,
+      PORT: port,
+      BAZAAR_URL: market.url,
+      BAZAAR_KEY: key.secret,
+      SALE: "drop",
+      POSITION_FILE: market.file("position.txt"),
+      STRIPE_URL: standIn.url,
+      STRIPE_SECRET_KEY: standIn.secretKey,
+      STRIPE_WEBHOOK_SECRET: standIn.webhookSecret,
+    });
     registerCleanup(t, () => program.stop("SIGKILL"));
     await program.says(/^ready/m);
     shop = program;

@@ -1,5 +1,5 @@
 /**
- * Follows "Going back" of docs/operate/upgrade.md in a shop that 2.0 created, with that release's payout program and a mock of
+ * Follows "Going back" of docs/operate/upgrade.md in a shop that 2.0 created, with each release's payout program and a mock of
  * Stripe. The test keeps its own ledger of what each buyer paid, is owed and was sent.
  */
 import assert from "node:assert/strict";
@@ -19,9 +19,9 @@ import { latestRules } from "../../../src/app/schema.ts";
 import { BazaarClient, type Order } from "../../../src/client/index.ts";
 import { present } from "../../../src/lib/assert.ts";
 import type { ClusterStatus } from "../../../src/protocol/process.ts";
-import { startManualProgram } from "../../payouts/manual-program.ts";
+import { startManualProgram, thisCheckout } from "../../payouts/manual-program.ts";
 import { checkOutRelease, needsRelease, programPaths } from "../../payouts/old-release.ts";
-import { addPayment, done } from "../../payouts/stripe-shop.ts";
+import { addPayment, done, resumeUnchecked } from "../../payouts/stripe-shop.ts";
 import { inlineCommand } from "../guide-reader.test-support.ts";
 import { registerCleanup } from "../market.test-support.ts";
 import { commandBlocks, ShopFolder } from "../shop-folder.test-support.ts";
@@ -110,8 +110,8 @@ async function openShop(t: TestContext) {
     async stopPayouts(): Promise<void> {
       position = await program.stop();
     },
-    startPayouts(): void {
-      program = startManualProgram(t, release, folder.url, key, standIn, position);
+    startPayouts(checkout = release): void {
+      program = startManualProgram(t, checkout, folder.url, key, standIn, position);
     },
     async upgrade(): Promise<void> {
       await shop.stopPayouts();
@@ -120,7 +120,8 @@ async function openShop(t: TestContext) {
       folder.install(bazaarScriptPath);
       await folder.run(start);
       await eventually("the new rules", async () => `${await rules()}` === `${latestRules}`, 60_000);
-      shop.startPayouts();
+      await resumeUnchecked(market());
+      shop.startPayouts(thisCheckout);
     },
     /** Runs a line such as `bazaar key resume ID` for each row that the subcommand's `list` shows. */
     async runForEach(line: string): Promise<void> {

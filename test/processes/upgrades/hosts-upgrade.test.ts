@@ -107,15 +107,18 @@ test("three hosts of 2.0 are upgraded under load, and no order or refund is lost
 
   const { folder: first } = present(hosts[0], "a host");
   await first.run(inlineCommand("operate/several-machines", "backup"));
+  await load.interruptTransfers();
   for (const host of hosts) {
     // This load balancer needs less than the usual grace. A busy machine may need more than the usual timeout.
     await host.folder.run("bazaar drain --grace 1 --timeout 60", "bazaar down");
-    await load.untilMoreIsPaidOut();
+    // The old program ends at its first request to an upgraded host, and the new one needs the new rules.
+    await (host === hosts[0] ? load.untilMoreIsPaidOut() : load.untilMoreIsRecorded());
     host.folder.install(bazaarScriptPath);
     await startHost(host);
     await untilRules(host, host === hosts.at(-1) ? latestRules : oldRules);
-    await load.untilMoreIsPaidOut();
+    await load.untilMoreIsRecorded();
   }
+  await load.replacePayoutProgram();
 
   t.diagnostic(await load.stopAndVerify());
   // Exit code 4 means that not all replicas could be compared yet.

@@ -1,6 +1,6 @@
 /**
  * Upgrades a market of 2.0 process by process, as docs/operate/upgrade.md describes, while that release's client and payout
- * program work. The supervisor stays at 2.0 until the load has ended.
+ * program work. Today's program takes over once the market has the new rules. The supervisor stays at 2.0 until the load has ended.
  */
 import assert from "node:assert/strict";
 import { rmSync, symlinkSync } from "node:fs";
@@ -71,10 +71,12 @@ async function upgradeUnderLoad(
   await restartUnderLoad(await market.leader(), "SIGKILL");
   assert.deepEqual(await adoptedRules(market), [oldRules, oldRules, oldRules]);
 
-  assert.equal(await restartUnderLoad("frontend-1"), latestRules);
+  await load.interruptTransfers();
+  assert.equal(await restart(market, "frontend-1"), latestRules);
   await eventually("the new rules", async () =>
     (await adoptedRules(market)).every((rules) => rules === latestRules),
   );
+  await load.replacePayoutProgram();
   await restartUnderLoad(await market.leader(), "SIGKILL");
 
   t.diagnostic(await load.stopAndVerify());

@@ -1,17 +1,18 @@
 /**
  * A shop that keeps working with the previous release's programs while its market is upgraded. Buyers order and staff
- * refund with that release's client, and the payout program of its manual pays through a mock of Stripe. The load keeps
- * its own ledger of what the market has acknowledged.
+ * refund with that release's client, and the payout program of its manual pays through a mock of Stripe, until today's
+ * program takes over. The load keeps its own ledger of what the market has acknowledged.
  */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Session } from "../../../examples/drop/demo/stand-in-session.ts";
 import { StripeStandIn } from "../../../examples/drop/demo/stripe-stand-in.ts";
-import type { BazaarClient, Order } from "../../../src/client/index.ts";
+import { eventually } from "../../../lab/harness/wait.ts";
+import { BazaarClient, type Order } from "../../../src/client/index.ts";
 import { present } from "../../../src/lib/assert.ts";
-import { startManualProgram } from "../../payouts/manual-program.ts";
-import { addPayment, done } from "../../payouts/stripe-shop.ts";
+import { startManualProgram, thisCheckout } from "../../payouts/manual-program.ts";
+import { addPayment, done, resumeUnchecked } from "../../payouts/stripe-shop.ts";
 import { isFullDepth, registerCleanup } from "../market.test-support.ts";
 
 /** The market must be started with this `BAZAAR_TOKEN`. */
@@ -31,6 +32,8 @@ interface Sale {
   readonly payment: Session;
   owedMinor: number;
   isCancelled: boolean;
+  /** The staff of the load leave it to `interruptTransfers`. */
+  readonly isInterrupted: boolean;
 }
 
 interface Programs {
@@ -39,7 +42,10 @@ interface Programs {
   readonly shop: BazaarClient;
   readonly operator: BazaarClient;
   readonly stripe: StripeStandIn;
-  readonly payouts: ReturnType<typeof startManualProgram>;
+  /** Staff with today's client. */
+  readonly office: BazaarClient;
+  payouts: ReturnType<typeof startManualProgram>;
+  startPayouts(checkout: URL, position: string | undefined): Programs["payouts"];
 }
 
 const paidOutMinor = ({ refunds }: Session): number => refunds.reduce((sum, { amount }) => sum + amount, 0);
@@ -76,8 +82,8 @@ export class UpgradeLoad {
   /** Adds an item and two keys to the market at `url`, which must have no orders, and starts the load. */
   static async start(t: TestContext, release: URL, url: string): Promise<UpgradeLoad> {
     const old: { BazaarClient: typeof BazaarClient } = await import(`${release}src/client/index.ts`);
-    function connect(token?: string): BazaarClient {
-      const client = new old.BazaarClient({ url, deadlineMs: restartWithinMs, ...(token && { token }) });
+    function connect(token?: string, Client = old.BazaarClient): BazaarClient {
+      const client = new Client({ url, deadlineMs: restartWithinMs, ...(token && { token }) });
       registerCleanup(t, () => client.close());
       return client;
     }
@@ -93,10 +99,22 @@ export class UpgradeLoad {
     // Nothing here receives callbacks, so the mock never sends one.
     stripe.callbackDelay = new Promise(() => {});
     registerCleanup(t, () => stripe.close());
-    // The program has run before, so it pays the refunds that are recorded while it starts.
-    const payouts = startManualProgram(t, release, url, await addKey("payouts"), stripe, "0");
-    registerCleanup(t, payouts.stop);
-    const programs = { visitor: connect(), shop: connect(await addKey("web")), operator, stripe, payouts };
+    const payoutsKey = await addKey("payouts");
+    function startPayouts(checkout: URL, position: string | undefined): Programs["payouts"] {
+      const program = startManualProgram(t, checkout, url, payoutsKey, stripe, position);
+      registerCleanup(t, program.stop);
+      return program;
+    }
+    const programs = {
+      visitor: connect(),
+      shop: connect(await addKey("web")),
+      office: connect(operatorToken, BazaarClient),
+      operator,
+      stripe,
+      // The program has run before, so it pays the refunds that are recorded while it starts.
+      payouts: startPayouts(release, "0"),
+      startPayouts,
+    };
     const load = new UpgradeLoad(programs, await readSettings(operator));
     registerCleanup(t, () => {
       load.#isStopped = true;
@@ -121,13 +139,61 @@ export class UpgradeLoad {
     await this.verifySettings();
   }
 
+  /** Waits for further orders and refunds, while no program can pay. */
+  async untilMoreIsRecorded(): Promise<void> {
+    const [sales, refunds] = [this.#sales.length, this.#refundsRecorded];
+    const hasGrown = (): boolean => {
+      assert.ifError(this.#failures[0]);
+      return this.#sales.length > sales + 2 && this.#refundsRecorded > refunds + 1;
+    };
+    await eventually("further orders and refunds", hasGrown, restartWithinMs);
+    await this.verifySettings();
+  }
+
+  /** Leaves two transfers of the old program under way. Stripe has made one of them, and not the other. */
+  async interruptTransfers(): Promise<void> {
+    const { shop, stripe, payouts } = this.#programs;
+    const [made, lost] = [await this.#buy(true), await this.#buy(true)];
+    lost.payment.serverError = "before";
+    stripe.isThrottled = (request) =>
+      paidOutMinor(made.payment) > 0 && request.endsWith(made.payment.payment);
+    for (const sale of [made, lost]) {
+      await done(shop.refundOrder(sale.number, { refundMinor: 500 }));
+      sale.owedMinor = 500;
+    }
+    await payouts.until("both requests", () =>
+      [made, lost].every(({ payment }) => stripe.refundRepliesByKey.has(`payout-${payment.payment}-0`)),
+    );
+  }
+
+  /** Checks that the old program has ended with the upgrade step, and follows that step. The market needs the new rules. */
+  async replacePayoutProgram(): Promise<void> {
+    const { payouts: old, office, stripe, startPayouts } = this.#programs;
+    assert.match(await old.fails(), /bazaar-client\/stripe/);
+    const interrupted = this.#sales.filter(({ isInterrupted }) => isInterrupted);
+    for (const { payment } of interrupted) payment.serverError = undefined;
+    stripe.isThrottled = () => false;
+    stripe.refundRepliesByKey.clear();
+    this.#programs.payouts = startPayouts(thisCheckout, await old.stop());
+    await this.untilMoreIsPaidOut();
+    assert.deepEqual(
+      interrupted.map(({ payment }) => paidOutMinor(payment)),
+      [500, 0],
+    );
+    const unchecked = await resumeUnchecked(office);
+    assert.deepEqual(
+      interrupted.filter(({ number }) => !unchecked.includes(number)),
+      [],
+    );
+  }
+
   async verifySettings(): Promise<void> {
     assert.deepEqual(await readSettings(this.#programs.operator), this.settings);
   }
 
   /** Stops buyers and staff, and compares the market and Stripe with the ledger. Returns a line with the counts. */
   async stopAndVerify(): Promise<string> {
-    const { shop, payouts } = this.#programs;
+    const { shop, office, payouts } = this.#programs;
     this.#isStopped = true;
     await Promise.all(this.#workers);
     assert.ifError(this.#failures[0]);
@@ -155,13 +221,13 @@ export class UpgradeLoad {
       sales.map(({ payment }) => `${payment.payment} ${paidOutMinor(payment)}`),
       sales.map(({ payment, owedMinor }) => `${payment.payment} ${owedMinor}`),
     );
-    const unsettled = await shop.purchasesInNeed({ unconfirmed: true });
+    const unsettled = await office.purchasesInNeed();
     assert.deepEqual([unsettled.purchases, unsettled.next], [[], undefined]);
     const transfers = sales.flatMap(({ payment }) => payment.refunds).length;
     return `${sales.length} orders, ${this.#refundsRecorded} partial refunds, ${cancelled} cancellations, ${transfers} refunds at Stripe`;
   }
 
-  async #repeat(pauseMs: number, act: (turn: number) => Promise<void>): Promise<void> {
+  async #repeat(pauseMs: number, act: (turn: number) => Promise<unknown>): Promise<void> {
     try {
       for (let turn = 0; !this.#isStopped; turn++) {
         await act(turn);
@@ -173,13 +239,15 @@ export class UpgradeLoad {
   }
 
   /** Pays, orders and reads. The read must never show a unit that has been bought, unless a cancellation freed it. */
-  async #buy(): Promise<void> {
+  async #buy(isInterrupted = false): Promise<Sale> {
     const { shop, stripe } = this.#programs;
     const payment = addPayment(stripe, `${stripe.sessions.size}`, priceMinor);
     const number = await done(shop.order({ name: "Lamp", quantity: 1, reference: payment.payment }));
-    this.#sales.push({ number, payment, owedMinor: 0, isCancelled: false });
+    const sale = { number, payment, owedMinor: 0, isCancelled: false, isInterrupted };
+    this.#sales.push(sale);
     const quantity = await this.#readStock();
     assert.ok(quantity < stock - number + this.#cancellationsSent, `${quantity} units after order ${number}`);
+    return sale;
   }
 
   /**
@@ -188,7 +256,9 @@ export class UpgradeLoad {
    */
   async #refundOrCancel(turn: number): Promise<void> {
     const { shop } = this.#programs;
-    const refundable = this.#sales.filter(({ owedMinor }) => owedMinor + partialRefundMinorMax < priceMinor);
+    const refundable = this.#sales.filter(
+      ({ owedMinor, isInterrupted }) => !isInterrupted && owedMinor + partialRefundMinorMax < priceMinor,
+    );
     const sale = refundable.at(turn % 3 === 0 ? -1 : 0);
     if (sale === undefined) return;
     if (turn % 3 === 2) {
