@@ -95,6 +95,7 @@ const overridesByReplySchema: Readonly<Record<string, ClientOverrides>> = {
   SalesReport: { hasSums: true },
   CashBookRow: {},
   Purchase: {},
+  CopiedPurchase: {},
   Place: {},
   Admission: {},
   SaleWarning: {},

@@ -41,7 +41,8 @@ export const generateClientParsers = (): string => generateParsers(allSchemas);
 const usedSchemas = [
   ...["Item", "NewItem", "ItemChange", "Order", "NewOrder", "NewReturn", "Hold", "NewHold", "Confirmation"],
   ...["Webhook", "Imported", "StockMovement", "Key", "NewKey", "Access", "AccessChange", "Actor", "Caller"],
-  ...["PaymentChange", "NewMovement", "MovementDetails", "SettlementByHand", "PayoutOutcome"],
+  ...["PaymentChange", "NewMovement", "MovementDetails", "SettlementByHand", "Resumption"],
+  ...["ProviderCopy", "CopiedPurchase", "ClaimRefusal"],
   ...["Product", "ProductChange", "Location", "NewLocation", "Transfer", "NewTransfer", "HoldRelease"],
   ...["Sale", "NewSale", "Place", "WaitingListEntry", "NewWaitingListEntry", "SalesReport"],
   ...["Change", "PackingOrder", "ImportedParcels", "Purchase", "RefundCorrection", "CashBookRow"],

@@ -72,7 +72,9 @@ const violatingImportsByRule: Readonly<Record<string, readonly string[]>> = {
     "src/storage/a.ts → src/features/holds/a.ts",
     "src/api/http/a.ts → src/features/holds/a.ts",
   ],
-  "only the refund allocator uses inferred debts": ["src/market/money/a.ts → src/market/money/legacy/a.ts"],
+  "only the readers of older records and the replay of older commands use what older releases inferred": [
+    "src/market/money/a.ts → src/market/money/legacy/a.ts",
+  ],
   "recovery is used only through its entrances": ["src/cli/a.ts → src/recovery/plan/a.ts"],
   "servers do not use the client": ["src/market/a.ts → src/client/a.ts"],
   "processes do not import each other": ["src/processes/frontend/a.ts → src/processes/replica/a.ts"],

@@ -82,6 +82,18 @@ const processFolderPattern = /^src\/processes\/(catalog|frontend|replica|supervi
  */
 const labLoaderPath = "src/cli/programs/load-lab.ts";
 
+/** What may import src/market/money/legacy and src/features/orders/legacy. */
+const legacyImporters = [
+  "market/money/legacy/",
+  // These read older records.
+  "market/money/(refund-allocator|movements|book)\\.ts$",
+  "api/routes/reports/read-cash-book\\.ts$",
+  // These replay older commands, or repeat them after a restore.
+  "features/orders/legacy/",
+  "features/(orders/if-revision|customers/forget-customer)\\.ts$",
+  "app/(features|carried-changes)\\.ts$",
+];
+
 /**
  * Import rules by name. Files that match a rule's first pattern may import only files that match one of its other
  * patterns. Tests are exempt.
@@ -123,9 +135,9 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
     /^src\/(protocol|storage|api\/(http|dialects|openapi)|processes)\//,
     /^(?!src\/features\/)/,
   ],
-  "only the refund allocator uses inferred debts": [
-    /^(?!src\/market\/money\/(refund-allocator\.ts$|legacy\/))/,
-    /^(?!src\/market\/money\/legacy\/)/,
+  "only the readers of older records and the replay of older commands use what older releases inferred": [
+    new RegExp(`^(?!src/(${legacyImporters.join("|")}))`),
+    /^(?!src\/(market\/money|features\/orders)\/legacy\/)/,
   ],
   "recovery is used only through its entrances": [
     /^(?!src\/recovery\/)/,

@@ -11,9 +11,11 @@ import type { amendments } from "../features/orders/amendments.ts";
 import type { corrections } from "../features/orders/corrections.ts";
 import type { orders } from "../features/orders/feature.ts";
 import type { fulfillments } from "../features/orders/fulfillments.ts";
-import type { movements } from "../features/orders/movements.ts";
+import type { movements } from "../features/orders/legacy/movements.ts";
+import type { payouts } from "../features/orders/legacy/payouts.ts";
+import { carryBook } from "../features/orders/money/carry-book.ts";
+import type { money } from "../features/orders/money/feature.ts";
 import { checkParcelStock, findMismatchedLine, packParcel } from "../features/orders/parcels.ts";
-import type { payouts } from "../features/orders/payouts.ts";
 import type { returns } from "../features/orders/returns.ts";
 import { unitsWrittenOff } from "../features/orders/write-off.ts";
 import type { ValueOf } from "../lib/codec.ts";
@@ -37,7 +39,7 @@ import type { OneOf } from "../market/state/reply.ts";
 import { findLocation, withCanonicalLocations } from "../market/stock/locations.ts";
 import { eventsOfKind, type RecordedEvent } from "../market/tables/order-events.ts";
 import type { OrderState } from "../market/tables/rows.ts";
-import { allocationsSince, balancesSince, connectorsSince } from "../market/versions.ts";
+import { allocationsSince, balancesSince, connectorsSince, recordedFactsSince } from "../market/versions.ts";
 
 /** The groups of changes that `restore --undo` accepts. */
 export const changeGroups = [
@@ -52,7 +54,7 @@ export type ChangeGroup = (typeof changeGroups)[number];
 
 /**
  * The changes of an order that a restore applies again. Metadata edits are left out: they move neither goods nor money.
- * So are a payout program's outcomes, which describe other figures than those of the restored market.
+ * So are the outcomes of an older payout program, which describe other figures than those of the restored market.
  */
 export type CarriedChange =
   | Exclude<
@@ -72,6 +74,7 @@ type OrderCommand = WithoutId<
       | typeof fulfillments
       | typeof payouts
       | typeof movements
+      | typeof money
     )["commands"]
   >
 >;
@@ -253,7 +256,7 @@ function copyCorrection(change: RecordedEvent<"refund-corrected">, context: Carr
       ...(change.reallocate && { reallocate: true }),
     },
     isExact: refundMinor === replacement.refundMinor && freedMinor === (freed?.refundMinor ?? 0),
-    rules: change.reallocate ? connectorsSince : allocationsSince,
+    rules: change.keepsMethod ? recordedFactsSince : change.reallocate ? connectorsSince : allocationsSince,
   };
 }
 
@@ -385,6 +388,11 @@ function copyCancellation(
   };
 }
 
+const copyBook = (
+  change: Parameters<typeof carryBook>[0],
+  { state, source, purchase }: CarryOverContext,
+): CopiedCommand => carryBook(change, textsUnlessErased(change.texts, state, source), purchase);
+
 /** The command passes the reference on to the order's heirs again. */
 function copyPayment(
   { order, paid, texts, digest, droppedSharer, amountMinor }: RecordedEvent<"payment-changed">,
@@ -452,7 +460,12 @@ const carryOverHandlers: { readonly [Change in CarriedChange as Change["kind"]]:
     "order-refunded": { group: "refunds", copy: copyRefund },
     "refund-reversed": { group: "refunds", target: positionOfRefund, copy: copyRefundReversal },
     "refund-corrected": { group: "refunds", target: positionOfRefund, copy: copyCorrection },
-    "payment-changed": { group: "payments", copy: copyPayment },
+    "payment-changed": {
+      group: "payments",
+      copy: (change, context) => (change.book ? copyBook : copyPayment)(change, context),
+    },
+    "book-changed": { group: "movements", copy: copyBook },
+    "book-copied": { group: "movements", copy: copyBook },
     "purchase-settled": { group: "payments", copy: copySettlement },
     "money-moved": { group: "movements", copy: copyMovement },
     "units-returned": { group: "returns", location: ({ lines }) => lines[0]?.location, copy: copyReturn },

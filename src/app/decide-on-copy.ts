@@ -1,5 +1,6 @@
 /** Runs the rules on a temporary market that has only the orders of one purchase, the items of one of them, and the locations. */
 import { type OrderNumber, orderNumber, type Position, position } from "../lib/units.ts";
+import type { Actor } from "../market/changes/actor.ts";
 import type { MarketDefinition } from "../market/definition/definition.ts";
 import { numbersOf, type PurchaseOrders } from "../market/money/purchase.ts";
 import { insertItem } from "../market/state/market.ts";
@@ -12,7 +13,14 @@ import { type Decision, emptyMarket, rulesOf, schema } from "./schema.ts";
 
 /** The commands that need nothing but an `OrderCopy` to be decided. */
 export type DryRunKind =
-  "refund" | "correct-refund" | "return-units" | "cancel" | "set-payment" | "move-money";
+  | "refund"
+  | "correct-refund"
+  | "return-units"
+  | "cancel"
+  | "state-payment"
+  | "record-movement"
+  | "write-off-debt"
+  | "resume-purchase";
 
 /** The rows, as queries return them. The purchase has no orders if the named one does not exist. */
 export interface OrderCopy {
@@ -26,7 +34,7 @@ export interface OrderCopy {
 export function decideOnCopy(
   copy: OrderCopy,
   { definition, rules, at }: { definition: MarketDefinition; rules: number; at: number },
-  command: { readonly kind: DryRunKind },
+  command: { readonly kind: DryRunKind; readonly by?: Actor },
 ): { readonly reply: Decision; readonly states: readonly OrderState[] } {
   const { states, missingOrders } = copy.purchase;
   const market = emptyMarket();
@@ -46,6 +54,7 @@ export function decideOnCopy(
   for (const first of missingOrders)
     putRow(transaction, skippedOrdersTable, { first, next: orderNumber(first + 1) });
   for (const location of copy.locations) if (location.id > 0) createLocation(transaction, location);
+  transaction.actor = command.by;
   const result = schema.kindOf(command).decide(transaction, command);
   const reply = result && "kind" in result ? result : { kind: "refused", refusal: result };
   return {

@@ -27,12 +27,12 @@ export const drySaleQuery = member("kind", "dry-sale", 17, {
 
 export const drySaleRow = record("a dry run", {
   reply: schema.reply as Codec<Decision>,
-  /** Unless the command is refused: an exchange's old order as it is left, and the new order. */
+  /** Unless the command is refused: the orders that an exchange loads as they are left, and the new order. */
   states: list(orderStateRow),
 });
 export type DrySale = CodecValue<typeof drySaleRow>;
 
-/** Decides the command as if it were the next in the log. `stored` must have an exchange's order as it is in `market`. */
+/** Decides the command as if it were the next in the log. `stored` must have the orders that it loads as they are in `market`. */
 export function decideDrySale(market: Market, command: SaleCommand, stored: StoredRows): DrySale {
   const scratch = scratchMarket(market);
   const transaction = beginTransaction(scratch, market.time, stored);

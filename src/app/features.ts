@@ -19,8 +19,9 @@ import { corrections } from "../features/orders/corrections.ts";
 import { exchanges } from "../features/orders/exchanges.ts";
 import { orders } from "../features/orders/feature.ts";
 import { fulfillments } from "../features/orders/fulfillments.ts";
-import { movements } from "../features/orders/movements.ts";
-import { payouts } from "../features/orders/payouts.ts";
+import { movements } from "../features/orders/legacy/movements.ts";
+import { payouts } from "../features/orders/legacy/payouts.ts";
+import { money } from "../features/orders/money/feature.ts";
 import { returns } from "../features/orders/returns.ts";
 import { waitingLists } from "../features/waiting-lists/feature.ts";
 import { unitsWantedByWaitingLists } from "../features/waiting-lists/offers.ts";
@@ -52,4 +53,5 @@ export const features = [
   payouts,
   stockDeliveries,
   movements,
+  money,
 ] as const;

@@ -292,8 +292,6 @@ export interface components {
             readonly metadata?: {
                 readonly [key: string]: string;
             };
-            /** @description A note to staff about a problem with paying the order's refunds. A payout program can write it by changing the order's `metadata.payout`. The metadata with which the order was placed never produces a note, because the buyer may have written that metadata. */
-            readonly payoutNote?: string;
             /** @description The reference of the hold that became this order, if it differs from the order's `reference`. */
             readonly holdReference?: string;
             /**
@@ -301,7 +299,7 @@ export interface components {
              * @enum {string}
              */
             readonly paid?: "provider" | "elsewhere" | "unpaid";
-            /** @description The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`. If `paid` is `elsewhere`, it includes the order's movements. */
+            /** @description The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`. It includes the order's further payments. */
             readonly paidMinor?: number;
             /** @description The reference with which the order was placed, if `reference` was corrected later. */
             readonly originalReference?: string;
@@ -915,9 +913,9 @@ export interface components {
              * @enum {string}
              */
             readonly paid: "provider" | "elsewhere" | "unpaid";
-            /** @description The payment's id, if `paid` is `provider`. If you leave it out for the new order of an exchange, Bazaar copies the old order's reference, unless the two orders have different customers. */
+            /** @description The payment's id, if `paid` is `provider`. Leave it out only for an exchange whose difference the provider is to refund. */
             readonly reference?: string;
-            /** @description The total paid for this order so far, which must not exceed what the order costs. You can send it only with `paid: elsewhere` or with a `reference`. It replaces any amount that you stated earlier. If you record a payment and have never stated an amount, the order counts as fully paid. */
+            /** @description The amount of this payment, which must not exceed what the order costs. Send it only with `paid: elsewhere` or with a `reference`. Default: the amount that you stated earlier, or else the whole cost. */
             readonly amountMinor?: number;
             readonly movement?: components["schemas"]["MovementMethod"];
             /** @description The `version` that the purchase (the order with its exchanges) had when you read it. */
@@ -934,22 +932,23 @@ export interface components {
          *     }
          */
         readonly NewMovement: {
-            /** @description What the shop has received, or, if negative, paid out. It cannot be 0, or more than is owed. */
-            readonly amountMinor: number;
+            /** @description What the shop has received, or, if negative, pays out. */
+            readonly amountMinor?: number;
             /**
-             * @description How the money moved. The cash book lists it under this method.
+             * @description How the money moved. With `provider`, a negative amount is a refund that staff have made there themselves.
              * @enum {string}
              */
-            readonly method: "cash" | "bank" | "chargeback";
-            /** @description Your label for the money, such as the bank's reference for a transfer. */
+            readonly method?: "cash" | "bank" | "chargeback" | "provider";
+            /** @description The id of a payment at the provider, which must have one. Otherwise your label, such as the bank's reference. */
             readonly reference?: string;
-            /** @description If true, this takes back earlier movements that were entered by mistake. For example, -500 takes back 5.00 that never came in. */
-            readonly correction?: boolean;
-            /**
-             * @description The method under which `amountMinor` was booked by mistake. The cash book then moves it to `method`, and no balance changes.
-             * @enum {string}
-             */
-            readonly formerMethod?: "cash" | "bank" | "chargeback" | "unspecified";
+            /** @description The `id` of a movement that was entered by mistake. It is undone whole. */
+            readonly takesBack?: string;
+            /** @description Send true to record that more came in, or was refunded at the provider, than was owed. */
+            readonly overpaid?: boolean;
+            /** @description Always refused. Use `takesBack`. */
+            readonly correction?: unknown;
+            /** @description Always refused. Use `takesBack`. */
+            readonly formerMethod?: unknown;
             /** @description The `version` that the purchase (the order with its exchanges) had when you read it. */
             readonly version?: number;
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
@@ -977,30 +976,65 @@ export interface components {
         };
         /**
          * @example {
-         *       "version": 1,
-         *       "outcome": "settled",
-         *       "amountMinor": 0
+         *       "version": 1
          *     }
          */
-        readonly PayoutOutcome: {
+        readonly Resumption: {
             /** @description The `version` that the purchase (the order with its exchanges) had when you read it. */
             readonly version: number;
-            /**
-             * @description What your payout program found when it compared the recorded refunds with the payment provider's records. Staff must look at every outcome other than `settled`.
-             * @enum {string}
-             */
-            readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
-            /**
-             * @description Why the outcome is `unknown` or `refused` (docs/build/payouts.md#reasons).
-             * @enum {string}
-             */
-            readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring";
-            /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/build/payouts.md#reasons). */
-            readonly amountMinor: number;
-            /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. If you leave it out, the amount that was recorded before stays. */
-            readonly failedMinor?: number;
-            /** @description The idempotency key of a refund that may still be under way at the payment provider. Your payout program must reuse this key when it next asks the provider to refund this purchase, so that the buyer is not paid twice. Recording an outcome without this field clears the stored key. */
-            readonly transferKey?: string;
+            /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
+            readonly ifRevision?: number;
+            /** @description Your reason for the change. The change feed shows this note. */
+            readonly note?: string;
+        };
+        /**
+         * @example {
+         *       "version": 1,
+         *       "payments": []
+         *     }
+         */
+        readonly ProviderCopy: {
+            /** @description The purchase's `version`, which you read before you asked the provider. */
+            readonly version: number;
+            /** @description The provider's record of each of the purchase's `references` that it knows, and of any further payments for the purchase. */
+            readonly payments: readonly {
+                readonly id: string;
+                /** @description What has arrived, before refunds, chargebacks and fees. */
+                readonly receivedMinor: number;
+                /** @description All its refunds, whoever made them, including failed ones. */
+                readonly refunds: readonly {
+                    readonly id: string;
+                    readonly amountMinor: number;
+                    /** @enum {string} */
+                    readonly state: "done" | "pending" | "failed";
+                    /** @description The claim's key, if you stored one with the refund. */
+                    readonly key?: string;
+                }[];
+            }[];
+        };
+        readonly CopiedPurchase: {
+            /** @description The refund to ask the provider for, once, and within an hour of your reading there. */
+            readonly claim?: {
+                readonly id: string;
+                /** @description Send it back with a refusal. */
+                readonly attempt: number;
+                /** @description The id of the payment to refund. */
+                readonly payment: string;
+                readonly amountMinor: number;
+                /** @description Send it as the idempotency key, and store it with the refund. */
+                readonly key: string;
+            };
+        };
+        /**
+         * @example {
+         *       "claim": "m1.0",
+         *       "attempt": 1
+         *     }
+         */
+        readonly ClaimRefusal: {
+            /** @description The claim's `id`. */
+            readonly claim: string;
+            readonly attempt: number;
         };
         readonly Product: {
             readonly name: string;
@@ -1359,7 +1393,7 @@ export interface components {
             }[];
         };
         /** @description `kind` tells which. Later versions may add more. */
-        readonly Change: components["schemas"]["ItemAdded"] | components["schemas"]["ItemChanged"] | components["schemas"]["ItemRestocked"] | components["schemas"]["OrderPlaced"] | components["schemas"]["OrderCancelled"] | components["schemas"]["UnitsWrittenOff"] | components["schemas"]["OrderFulfilled"] | components["schemas"]["FulfillmentCancelled"] | components["schemas"]["OrderRefunded"] | components["schemas"]["RefundReversed"] | components["schemas"]["TrackingChanged"] | components["schemas"]["OrderChanged"] | components["schemas"]["UnitsReturned"] | components["schemas"]["UnitsRebooked"] | components["schemas"]["PaymentChanged"] | components["schemas"]["MoneyMoved"] | components["schemas"]["PayoutRecorded"] | components["schemas"]["PurchaseSettled"] | components["schemas"]["HoldMade"] | components["schemas"]["HoldChanged"] | components["schemas"]["HoldExtended"] | components["schemas"]["HoldEnded"] | components["schemas"]["CustomerErased"] | components["schemas"]["ChangeCarried"] | components["schemas"]["KeyAdded"] | components["schemas"]["KeyChanged"] | components["schemas"]["AccessChanged"] | components["schemas"]["LocationAdded"] | components["schemas"]["UnitsTransferred"] | components["schemas"]["ProductChanged"] | components["schemas"]["SaleChanged"] | components["schemas"]["WaitingListJoined"] | components["schemas"]["WaitingListLeft"] | components["schemas"]["WaitingListChanged"] | components["schemas"]["OffersChanged"] | components["schemas"]["HoldOffered"] | components["schemas"]["HoldRetaken"] | components["schemas"]["RefundDue"] | components["schemas"]["PaymentRefused"] | components["schemas"]["PaymentDoubted"];
+        readonly Change: components["schemas"]["ItemAdded"] | components["schemas"]["ItemChanged"] | components["schemas"]["ItemRestocked"] | components["schemas"]["OrderPlaced"] | components["schemas"]["OrderCancelled"] | components["schemas"]["UnitsWrittenOff"] | components["schemas"]["OrderFulfilled"] | components["schemas"]["FulfillmentCancelled"] | components["schemas"]["OrderRefunded"] | components["schemas"]["RefundReversed"] | components["schemas"]["TrackingChanged"] | components["schemas"]["OrderChanged"] | components["schemas"]["UnitsReturned"] | components["schemas"]["UnitsRebooked"] | components["schemas"]["PaymentChanged"] | components["schemas"]["MoneyMoved"] | components["schemas"]["BookChanged"] | components["schemas"]["PayoutRecorded"] | components["schemas"]["PurchaseSettled"] | components["schemas"]["HoldMade"] | components["schemas"]["HoldChanged"] | components["schemas"]["HoldExtended"] | components["schemas"]["HoldEnded"] | components["schemas"]["CustomerErased"] | components["schemas"]["ChangeCarried"] | components["schemas"]["KeyAdded"] | components["schemas"]["KeyChanged"] | components["schemas"]["AccessChanged"] | components["schemas"]["LocationAdded"] | components["schemas"]["UnitsTransferred"] | components["schemas"]["ProductChanged"] | components["schemas"]["SaleChanged"] | components["schemas"]["WaitingListJoined"] | components["schemas"]["WaitingListLeft"] | components["schemas"]["WaitingListChanged"] | components["schemas"]["OffersChanged"] | components["schemas"]["HoldOffered"] | components["schemas"]["HoldRetaken"] | components["schemas"]["RefundDue"] | components["schemas"]["PaymentRefused"] | components["schemas"]["PaymentDoubted"];
         readonly PackingOrder: {
             readonly number: number;
             /** Format: date-time */
@@ -1469,108 +1503,64 @@ export interface components {
             readonly columnTable?: components["schemas"]["ColumnTable"];
         };
         readonly Purchase: {
-            /** @description The numbers of the purchase's orders, oldest first: the original order, and the orders that its exchanges placed. */
+            /** @description The numbers of the original order and of the orders that its exchanges placed, oldest first. */
             readonly orders: readonly number[];
-            /** @description The distinct payment references of the purchase's orders, oldest first. */
+            /** @description The ids of the purchase's payments at the provider, oldest first. */
             readonly references: readonly string[];
-            /** @description The orders that cost money but have no payment reference, for example because erasing the customer removed it. Orders that are unpaid or were paid outside the provider are left out. */
+            /** @description The orders whose payment is assumed, or whose payment's id was erased. */
             readonly unreferencedOrders: readonly number[];
-            /** @description Orders of this purchase that the reply leaves out, because they were lost when a backup was restored, or because the purchase has more than 200 orders. */
+            /** @description Orders of this purchase that the reply leaves out, because a restore has dropped them, or because the purchase has more than 200 orders. */
             readonly missingOrders: readonly number[];
-            readonly balance?: components["schemas"]["Balance"];
-            /** @description The customer of the purchase's first order. Only lists of purchases have this field. */
-            readonly customer?: string;
-            /** @description The customer of the newest order that is or may be unpaid. Only lists of purchases have this field. */
-            readonly debtor?: string;
-            /**
-             * Format: date-time
-             * @description When the purchase's first order was placed. Only lists of purchases have this field.
-             */
-            readonly placedAt?: string;
+            /** @description The position of the latest change of the purchase's money. Send it with a change, to have that refused if it is outdated. */
+            readonly version: number;
+            readonly currency: string;
+            /** @description The orders' totals, less their refunds. */
+            readonly chargeMinor: number;
+            readonly balance: components["schemas"]["Balance"];
+            /** @description All money that came in or went out, oldest first. */
+            readonly movements: readonly components["schemas"]["Movement"][];
+            /** @description How each order was paid. */
+            readonly payments: readonly {
+                readonly order: number;
+                /** @description The amount that was recorded as paid. If none was recorded, this is the order's total, or an exchange's price difference, which may be negative. */
+                readonly amountMinor: number;
+                /**
+                 * @description How the order was paid. It is `unstated` if you have neither recorded a way of payment nor given the order a payment reference.
+                 * @enum {string}
+                 */
+                readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
+                readonly reference?: string;
+                /** @description What the buyer has yet to pay for this order, if anything. */
+                readonly unpaidMinor?: number;
+                /** @description True if the order is not recorded as fully paid, and the balance is unverified. */
+                readonly unpaidUnknown?: boolean;
+            }[];
+            /** @description The numbers of up to 20 orders of other purchases that name one of its payments. */
+            readonly sharedWith: readonly number[];
+            /** @description Present while the purchase is unsettled. */
+            readonly need?: {
+                /**
+                 * @description A stop (docs/build/payouts.md#stops), or else `shortfall`: the buyer owes money, `exceeds-payments`: staff must pay, `unconfirmed`: the provider is to refund, or `transferring`: a refund is pending.
+                 * @enum {string}
+                 */
+                readonly reason: "shared" | "unchecked" | "no-payment" | "differs" | "failed" | "overpaid" | "shortfall" | "exceeds-payments" | "unconfirmed" | "transferring";
+                /** @description What is owed, to be paid, or pending. */
+                readonly amountMinor: number;
+            };
             /**
              * @description Who makes card refunds, if the setting `card-refunds` states it.
              * @enum {string}
              */
             readonly cardRefunds?: "program" | "staff";
-            /** @description How much of the buyer's money should remain at the payment provider: the orders' totals less their refunds. Money that was paid outside the provider does not count. The amount can be negative, for example if an order was paid in cash but is to be refunded through the provider. The field is absent if staff have ever settled the purchase by hand. It is also absent if `missingOrders` or `sharedWith` lists an order. */
-            readonly providerBalanceMinor?: number;
-            /** @description The position of the latest change to the purchase's payments, refunds or `payout`. Send it back when you record a payout's outcome or settle by hand. */
-            readonly version?: number;
-            /** @description How each order was paid. */
-            readonly payments?: readonly {
-                readonly order: number;
-                /** @description The amount that was recorded as paid. If none was recorded, this is the order's total, or an exchange's price difference, which may be negative. */
-                readonly amountMinor: number;
-                /**
-                 * @description How the order was paid. It is `unstated` if you have neither recorded a way of payment nor given the order a payment reference. An exchange's new order can be `unstated` although it has a reference, if that reference was copied from the old order.
-                 * @enum {string}
-                 */
-                readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
-                readonly reference?: string;
-                /** @description The part of `amountMinor` that movements have paid. Stating another payment leaves it alone. */
-                readonly movedMinor?: number;
-                /** @description What the buyer has yet to pay for this order, if anything. */
-                readonly unpaidMinor?: number;
-                /** @description True if the order is not recorded as fully paid, and Bazaar cannot tell how much the buyer still owes. For example, if two unrelated orders name the same payment, Bazaar cannot tell which order the money belongs to. */
-                readonly unpaidUnknown?: boolean;
-            }[];
-            /** @description The sum of what `POST /orders/{number}/movements` has recorded for the purchase: the money that came in, less the money that went out. It is absent if that is 0. */
-            readonly movedMinor?: number;
-            /** @description The payment ids that the purchase's orders had before their references were corrected, oldest first. Check them before you pay out, because the provider may already have refunded money from these payments. An id is left out if it is another purchase's payment, for example because you had entered it on the wrong order. Lists of purchases omit this field. */
-            readonly formerReferences?: readonly string[];
-            /** @description The numbers of up to 20 orders that do not belong to this purchase, but name one of its payments as their reference. The list can include an order that was lost when the market was restored from a backup. */
-            readonly sharedWith?: readonly number[];
-            /** @description The total to refund through the payment provider, whether it has been paid yet or not. It includes the price difference of an exchange for cheaper goods. If the buyer paid only in part, the unpaid amount is subtracted. For example, if the buyer paid 80.00 of 100.00 and you record a refund of 30.00, the provider is to refund 10.00. */
-            readonly payableMinor?: number;
-            /** @description The amount of refunds that your payout program has confirmed as paid, out of the total in `payableMinor`. The program confirms it by reporting the outcome `settled`. The field is absent if that report is outdated, for example because a payment was corrected afterwards. */
-            readonly confirmedMinor?: number;
-            /** @description What the provider had refunded in all when your payout program or staff last recorded the outcome `settled`. What is still due is `balance.providerRefundsMinor` less this amount. The field is absent if it is 0, or has become doubtful, for example because a transfer has failed since. */
-            readonly providerRefundedMinor?: number;
-            /** @description Present if staff have recorded that they paid or collected all that was owed. It describes the latest such record. */
-            readonly settledByHand?: {
-                /** Format: date-time */
-                readonly at: string;
-                /** @description False if the purchase's payments or refunds have changed since the settlement or payout was recorded. */
-                readonly current: boolean;
-                /** @description The total of the refunds that were known to have failed at the payment provider when the settlement or payout was recorded. */
-                readonly failedMinor: number;
-            };
-            /** @description The latest recorded result of paying out the purchase's refunds (docs/build/payouts.md). */
-            readonly payout?: {
-                /**
-                 * @description What your payout program found when it compared the recorded refunds with the payment provider's records. Staff must look at every outcome other than `settled`.
-                 * @enum {string}
-                 */
-                readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
-                /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/build/payouts.md#reasons). */
-                readonly amountMinor: number;
-                readonly position: number;
-                /** Format: date-time */
-                readonly at: string;
-                /** @description False if the purchase's payments or refunds have changed since the settlement or payout was recorded. */
-                readonly current: boolean;
-                /** @description The total of the refunds that were known to have failed at the payment provider when the settlement or payout was recorded. */
-                readonly failedMinor: number;
-                /**
-                 * @description Why the outcome is `unknown` or `refused` (docs/build/payouts.md#reasons).
-                 * @enum {string}
-                 */
-                readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring";
-                /** @description The idempotency key of a refund that may still be under way at the payment provider. Your payout program must reuse this key when it next asks the provider to refund this purchase, so that the buyer is not paid twice. */
-                readonly transferKey?: string;
-                /** @description True if the payout's outcome was recorded by staff instead of the payout program. */
-                readonly byHand?: boolean;
-            };
-            /** @description Present if the purchase's payments or refunds need the staff's attention, and says why. */
-            readonly need?: {
-                /**
-                 * @description What is wrong (docs/build/payouts.md#reasons).
-                 * @enum {string}
-                 */
-                readonly reason: "failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring" | "owed" | "noted" | "unconfirmed";
-                /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/build/payouts.md#reasons). */
-                readonly amountMinor: number;
-            };
+            /** @description The customer of the purchase's first order. Only lists have this field. */
+            readonly customer?: string;
+            /** @description The customer of the newest order that is or may be unpaid. Only lists have this field. */
+            readonly debtor?: string;
+            /**
+             * Format: date-time
+             * @description When the purchase's first order was placed. Only lists have this field.
+             */
+            readonly placedAt?: string;
         };
         /**
          * @example {
@@ -1635,7 +1625,13 @@ export interface components {
             readonly unspecifiedMinor?: number;
             /** @description The movement's reference, or else the refund's, such as a bank transfer's id. */
             readonly reference?: string;
-            readonly settled?: components["schemas"]["Balance"];
+            /** @description The debt that a settlement has written off. Only those of release 2.0 and earlier ones can be `unknown`, or have `providerRefundsMinor`: the card refunds that nobody had confirmed. */
+            readonly settled?: {
+                /** @enum {string} */
+                readonly owedBy: "buyer" | "shop" | "nobody" | "unknown";
+                readonly amountMinor?: number;
+                readonly providerRefundsMinor?: number;
+            };
             readonly by?: components["schemas"]["Actor"];
             /** @description The note that was sent with the change. */
             readonly note?: string;
@@ -1793,7 +1789,7 @@ export interface components {
             /** @description The amount to refund. By default it is the returned units' price, with their share of discounts and tax, less their share of earlier refunds. */
             readonly refundMinor?: number;
             readonly lines: readonly components["schemas"]["LineToBuy"][];
-            /** @description The id of the payment with which the buyer paid the exchange's price difference. Default: the old order's reference. */
+            /** @description The id of the payment with which the buyer paid the exchange's price difference. Without it and `paid`, the difference is unpaid, and the new order has the old one's reference. */
             readonly reference?: string;
             /** @description The new order's customer. Default: the old order's customer. */
             readonly customer?: string;
@@ -2022,11 +2018,22 @@ export interface components {
              * @description Who owes money for the purchase.
              * @enum {string}
              */
-            readonly owedBy: "buyer" | "shop" | "nobody" | "unknown";
+            readonly owedBy: "buyer" | "shop" | "nobody";
             /** @description What the buyer or the shop owes. It is positive. */
             readonly amountMinor?: number;
-            /** @description The total that the payment provider should have refunded. The field is present until your payout program (docs/build/payouts.md) confirms these refunds. Until then, Bazaar computes `owedBy` and `amountMinor` as if the provider had refunded exactly this total. */
-            readonly providerRefundsMinor?: number;
+            /**
+             * @description Why a person must look before more money leaves (docs/build/payouts.md#stops).
+             * @enum {string}
+             */
+            readonly stop?: "shared" | "unchecked" | "no-payment" | "differs" | "failed" | "overpaid";
+            /** @description True if the stop puts the sum itself in doubt. */
+            readonly unverified?: boolean;
+            /** @description What staff may pay in cash or by bank now. */
+            readonly byHandMinor?: number;
+            /** @description What the payment provider can refund of the shop's debt. */
+            readonly byProviderMinor?: number;
+            /** @description The refunds that are under way at the provider. They count as paid. */
+            readonly pendingMinor?: number;
         };
         /** @description How the money that this request records outside the payment provider has moved. Without this field, the cash book lists it as `unspecified`. */
         readonly MovementMethod: {
@@ -2439,7 +2446,7 @@ export interface components {
             readonly payment: {
                 readonly number: number;
                 /**
-                 * @description How the order was paid. It is `unstated` if you have neither recorded a way of payment nor given the order a payment reference. An exchange's new order can be `unstated` although it has a reference, if that reference was copied from the old order.
+                 * @description How the order was paid. It is `unstated` if you have neither recorded a way of payment nor given the order a payment reference.
                  * @enum {string}
                  */
                 readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
@@ -2466,10 +2473,59 @@ export interface components {
                 /** @description True if this takes back money that was entered by mistake. */
                 readonly correction?: boolean;
                 /**
-                 * @description If present, no money moved. The amount had been booked under this method by mistake.
+                 * @description Only in changes of release 2.0: no money moved, but the amount had been booked under this method by mistake.
                  * @enum {string}
                  */
                 readonly formerMethod?: "cash" | "bank" | "chargeback" | "unspecified";
+            };
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+            readonly movement?: components["schemas"]["MovementDetails"];
+        };
+        readonly BookChanged: {
+            readonly id: string;
+            readonly position: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @enum {string} */
+            readonly kind: "book-changed";
+            readonly stock: readonly components["schemas"]["StockMovement"][];
+            /** @description What has changed at the payment provider, and the purchase's stops. */
+            readonly book: {
+                readonly number: number;
+                /** @description New movements. */
+                readonly movements?: readonly {
+                    readonly id: string;
+                    /**
+                     * @description Only a refund at the provider can be `pending` or `failed`. A failed one does not count.
+                     * @enum {string}
+                     */
+                    readonly state: "done" | "pending" | "failed";
+                    /** @description Positive if the money came in. */
+                    readonly amountMinor: number;
+                    /** @description The provider's id, or the bank's, unless it was erased. */
+                    readonly reference?: string;
+                    /** @description The movement that this one undoes. */
+                    readonly takesBack?: string;
+                }[];
+                /** @description The new states of earlier movements. */
+                readonly states?: readonly {
+                    readonly id: string;
+                    /**
+                     * @description Only a refund at the provider can be `pending` or `failed`. A failed one does not count.
+                     * @enum {string}
+                     */
+                    readonly state: "done" | "pending" | "failed";
+                    /** @description The provider's id, or the bank's, unless it was erased. */
+                    readonly reference?: string;
+                }[];
+                /**
+                 * @description The change has stopped the purchase for this reason.
+                 * @enum {string}
+                 */
+                readonly stop?: "shared" | "unchecked" | "no-payment" | "differs" | "failed" | "overpaid";
+                /** @description True if staff have ended the stops. */
+                readonly resumed?: boolean;
             };
             readonly by?: components["schemas"]["Actor"];
             readonly note?: string;
@@ -2483,7 +2539,7 @@ export interface components {
             /** @enum {string} */
             readonly kind: "payout-recorded";
             readonly stock: readonly components["schemas"]["StockMovement"][];
-            /** @description The order for which your payout program or staff recorded that the provider has made all refunds. Only the order's history has this kind of change. */
+            /** @description Only in the history of an order of release 2.0 or earlier: the provider had made all its refunds. */
             readonly settled: {
                 readonly number: number;
             };
@@ -2499,7 +2555,7 @@ export interface components {
             /** @enum {string} */
             readonly kind: "purchase-settled";
             readonly stock: readonly components["schemas"]["StockMovement"][];
-            /** @description The order for which staff recorded that nobody owes anything any more. */
+            /** @description The order whose purchase's debt was written off. */
             readonly settled: {
                 readonly number: number;
             };
@@ -2890,6 +2946,36 @@ export interface components {
             /** @description The total number of units that Bazaar would then read from the file. */
             readonly units?: number;
         };
+        readonly Movement: {
+            readonly id: string;
+            /**
+             * @description Only a refund at the provider can be `pending` or `failed`. A failed one does not count.
+             * @enum {string}
+             */
+            readonly state: "done" | "pending" | "failed";
+            readonly order: number;
+            /** Format: date-time */
+            readonly at: string;
+            /** @description Positive if the money came in. */
+            readonly amountMinor: number;
+            /**
+             * @description `assumed` is the payment of an order that does not say how it was paid.
+             * @enum {string}
+             */
+            readonly method: "cash" | "bank" | "chargeback" | "unspecified" | "provider" | "written-off" | "assumed";
+            /** @description The provider's id, or the bank's, unless it was erased. */
+            readonly reference?: string;
+            /** @description The payment that a refund goes back to, or whose amount the provider has corrected. */
+            readonly of?: string;
+            /** @description The movement that this one undoes. */
+            readonly takesBack?: string;
+            /** @description The movement that has undone this one. */
+            readonly takenBackBy?: string;
+            /** @description The refund that was paid elsewhere with this movement. Correct that refund to take it back. */
+            readonly refundId?: number;
+            /** @description True if a payout program is asking for this refund, and the provider has not shown it yet. */
+            readonly claim?: boolean;
+        };
         readonly LineSource: {
             readonly location: string;
             readonly quantity: number;
@@ -2944,7 +3030,7 @@ export interface components {
             /** @description Wait for a state at or beyond this position. */
             readonly atLeast?: number;
             /**
-             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
+             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. Exports of `GET /purchases` and `GET /items` cannot be filtered, and a key with the scope `stock` may request the latter too.
              * @enum {string}
              */
             readonly format?: "csv" | "jsonl";
@@ -3021,7 +3107,7 @@ export interface components {
             /** @description Wait for a state at or beyond this position. */
             readonly atLeast?: number;
             /**
-             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
+             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. Exports of `GET /purchases` and `GET /items` cannot be filtered, and a key with the scope `stock` may request the latter too.
              * @enum {string}
              */
             readonly format?: "csv" | "jsonl";
@@ -3076,24 +3162,32 @@ export interface components {
             /** @description Seconds to wait for the next change if there is none. */
             readonly wait?: number;
             /**
-             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
+             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. Exports of `GET /purchases` and `GET /items` cannot be filtered, and a key with the scope `stock` may request the latter too.
              * @enum {string}
              */
             readonly format?: "csv" | "jsonl";
         };
         readonly PurchasesQuery: {
+            /**
+             * @description With `format=csv`: `comma` writes amounts with a decimal comma, and semicolons between the cells.
+             * @enum {string}
+             */
+            readonly decimal?: "comma" | "point";
+            /** @description If true, the CSV export has texts as they were typed. Otherwise, Bazaar puts an apostrophe before a leading `=`, `+`, `-` or `@`, so that spreadsheets do not run a buyer's text as a formula. Never open a raw export in a spreadsheet. */
+            readonly raw?: boolean;
             /** @description Only the results for this customer. */
             readonly customer?: string;
             /** @description Only the purchase of this order. */
             readonly order?: number;
-            /** @description Has no effect: refunds that nobody has confirmed are always listed. */
-            readonly unconfirmed?: boolean;
-            /** @description Has no effect: orders that are or may be unpaid are always listed. */
-            readonly unpaid?: boolean;
             /** @description Only orders with a lower number. The URL in the reply's `Link` header sets it for the next page. */
             readonly before?: number;
             /** @description The maximum number of results; by default 100. */
             readonly limit?: number;
+            /**
+             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. Exports of `GET /purchases` and `GET /items` cannot be filtered, and a key with the scope `stock` may request the latter too.
+             * @enum {string}
+             */
+            readonly format?: "csv" | "jsonl";
         };
         readonly WaitingListQuery: {
             /** @description Only the entries for this item. */

@@ -319,13 +319,17 @@ export function parseOrder_misallocated(value: unknown) {
 
 export const optionalOfBalance = {
   amountMinor: f.integer,
-  providerRefundsMinor: f.integer,
+  stop: f.word<"shared" | "unchecked" | "no-payment" | "differs" | "failed" | "overpaid">,
+  unverified: f.flag,
+  byHandMinor: f.integer,
+  byProviderMinor: f.integer,
+  pendingMinor: f.integer,
 };
 
 export function parseBalance(value: unknown) {
   const from = f.fields(value, "Balance");
   return {
-    owedBy: f.word<"buyer" | "shop" | "nobody" | "unknown">(from, "owedBy"),
+    owedBy: f.word<"buyer" | "shop" | "nobody">(from, "owedBy"),
     ...f.optionalFields(from, optionalOfBalance),
   };
 }
@@ -347,7 +351,6 @@ export const optionalOfOrder = {
   refunds: f.each(f.nested(parseOrderRefund)),
   revision: f.integer,
   metadata: f.textMap,
-  payoutNote: f.text,
   holdReference: f.text,
   paid: f.word<"provider" | "elsewhere" | "unpaid">,
   paidMinor: f.integer,
@@ -938,6 +941,19 @@ export function parseSalesReport(value: unknown) {
   };
 }
 
+export const optionalOfCashBookRow_settled = {
+  amountMinor: f.integer,
+  providerRefundsMinor: f.integer,
+};
+
+export function parseCashBookRow_settled(value: unknown) {
+  const from = f.fields(value, "CashBookRow.settled");
+  return {
+    owedBy: f.word<"buyer" | "shop" | "nobody" | "unknown">(from, "owedBy"),
+    ...f.optionalFields(from, optionalOfCashBookRow_settled),
+  };
+}
+
 export const optionalOfCashBookRow = {
   customer: f.text,
   amountMinor: f.integer,
@@ -946,7 +962,7 @@ export const optionalOfCashBookRow = {
   chargebackMinor: f.integer,
   unspecifiedMinor: f.integer,
   reference: f.text,
-  settled: f.nested(parseBalance),
+  settled: f.nested(parseCashBookRow_settled),
   by: f.nested(parseActor),
   note: f.text,
 };
@@ -962,9 +978,30 @@ export function parseCashBookRow(value: unknown) {
   };
 }
 
+export const optionalOfMovement = {
+  reference: f.text,
+  of: f.text,
+  takesBack: f.text,
+  takenBackBy: f.text,
+  refundId: f.integer,
+  claim: f.flag,
+};
+
+export function parseMovement(value: unknown) {
+  const from = f.fields(value, "Movement");
+  return {
+    id: f.text(from, "id"),
+    state: f.word<"done" | "pending" | "failed">(from, "state"),
+    order: f.integer(from, "order"),
+    at: f.text(from, "at"),
+    amountMinor: f.integer(from, "amountMinor"),
+    method: f.word<"cash" | "bank" | "chargeback" | "unspecified" | "provider" | "written-off" | "assumed">(from, "method"),
+    ...f.optionalFields(from, optionalOfMovement),
+  };
+}
+
 export const optionalOfPurchase_payments = {
   reference: f.text,
-  movedMinor: f.integer,
   unpaidMinor: f.integer,
   unpaidUnknown: f.flag,
 };
@@ -979,60 +1016,20 @@ export function parsePurchase_payments(value: unknown) {
   };
 }
 
-export function parsePurchase_settledByHand(value: unknown) {
-  const from = f.fields(value, "Purchase.settledByHand");
-  return {
-    at: f.text(from, "at"),
-    current: f.flag(from, "current"),
-    failedMinor: f.integer(from, "failedMinor"),
-  };
-}
-
-export const optionalOfPurchase_payout = {
-  reason: f.word<"exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring">,
-  transferKey: f.text,
-  byHand: f.flag,
-};
-
-export function parsePurchase_payout(value: unknown) {
-  const from = f.fields(value, "Purchase.payout");
-  return {
-    outcome: f.word<"settled" | "failed" | "refused" | "shortfall" | "unknown">(from, "outcome"),
-    amountMinor: f.integer(from, "amountMinor"),
-    position: f.integer(from, "position"),
-    at: f.text(from, "at"),
-    current: f.flag(from, "current"),
-    failedMinor: f.integer(from, "failedMinor"),
-    ...f.optionalFields(from, optionalOfPurchase_payout),
-  };
-}
-
 export function parsePurchase_need(value: unknown) {
   const from = f.fields(value, "Purchase.need");
   return {
-    reason: f.word<"failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring" | "owed" | "noted" | "unconfirmed">(from, "reason"),
+    reason: f.word<"shared" | "unchecked" | "no-payment" | "differs" | "failed" | "overpaid" | "shortfall" | "exceeds-payments" | "unconfirmed" | "transferring">(from, "reason"),
     amountMinor: f.integer(from, "amountMinor"),
   };
 }
 
 export const optionalOfPurchase = {
-  balance: f.nested(parseBalance),
+  need: f.nested(parsePurchase_need),
+  cardRefunds: f.word<"program" | "staff">,
   customer: f.text,
   debtor: f.text,
   placedAt: f.text,
-  cardRefunds: f.word<"program" | "staff">,
-  providerBalanceMinor: f.integer,
-  version: f.integer,
-  payments: f.each(f.nested(parsePurchase_payments)),
-  movedMinor: f.integer,
-  formerReferences: f.each(f.text),
-  sharedWith: f.each(f.integer),
-  payableMinor: f.integer,
-  confirmedMinor: f.integer,
-  providerRefundedMinor: f.integer,
-  settledByHand: f.nested(parsePurchase_settledByHand),
-  payout: f.nested(parsePurchase_payout),
-  need: f.nested(parsePurchase_need),
 };
 
 export function parsePurchase(value: unknown) {
@@ -1042,7 +1039,36 @@ export function parsePurchase(value: unknown) {
     references: f.each(f.text)(from, "references"),
     unreferencedOrders: f.each(f.integer)(from, "unreferencedOrders"),
     missingOrders: f.each(f.integer)(from, "missingOrders"),
+    version: f.integer(from, "version"),
+    currency: f.text(from, "currency"),
+    chargeMinor: f.integer(from, "chargeMinor"),
+    balance: f.nested(parseBalance)(from, "balance"),
+    movements: f.each(f.nested(parseMovement))(from, "movements"),
+    payments: f.each(f.nested(parsePurchase_payments))(from, "payments"),
+    sharedWith: f.each(f.integer)(from, "sharedWith"),
     ...f.optionalFields(from, optionalOfPurchase),
+  };
+}
+
+export function parseCopiedPurchase_claim(value: unknown) {
+  const from = f.fields(value, "CopiedPurchase.claim");
+  return {
+    id: f.text(from, "id"),
+    attempt: f.integer(from, "attempt"),
+    payment: f.text(from, "payment"),
+    amountMinor: f.integer(from, "amountMinor"),
+    key: f.text(from, "key"),
+  };
+}
+
+export const optionalOfCopiedPurchase = {
+  claim: f.nested(parseCopiedPurchase_claim),
+};
+
+export function parseCopiedPurchase(value: unknown) {
+  const from = f.fields(value, "CopiedPurchase");
+  return {
+    ...f.optionalFields(from, optionalOfCopiedPurchase),
   };
 }
 
@@ -1389,6 +1415,57 @@ export function parseMoneyMoved(value: unknown) {
   return {
     kind: f.word<"money-moved">(from, "kind"),
     moved: f.nested(parseMoneyMoved_moved)(from, "moved"),
+  };
+}
+
+export const optionalOfBookChanged_book_movements = {
+  reference: f.text,
+  takesBack: f.text,
+};
+
+export function parseBookChanged_book_movements(value: unknown) {
+  const from = f.fields(value, "BookChanged.book.movements");
+  return {
+    id: f.text(from, "id"),
+    state: f.word<"done" | "pending" | "failed">(from, "state"),
+    amountMinor: f.integer(from, "amountMinor"),
+    ...f.optionalFields(from, optionalOfBookChanged_book_movements),
+  };
+}
+
+export const optionalOfBookChanged_book_states = {
+  reference: f.text,
+};
+
+export function parseBookChanged_book_states(value: unknown) {
+  const from = f.fields(value, "BookChanged.book.states");
+  return {
+    id: f.text(from, "id"),
+    state: f.word<"done" | "pending" | "failed">(from, "state"),
+    ...f.optionalFields(from, optionalOfBookChanged_book_states),
+  };
+}
+
+export const optionalOfBookChanged_book = {
+  movements: f.each(f.nested(parseBookChanged_book_movements)),
+  states: f.each(f.nested(parseBookChanged_book_states)),
+  stop: f.word<"shared" | "unchecked" | "no-payment" | "differs" | "failed" | "overpaid">,
+  resumed: f.flag,
+};
+
+export function parseBookChanged_book(value: unknown) {
+  const from = f.fields(value, "BookChanged.book");
+  return {
+    number: f.integer(from, "number"),
+    ...f.optionalFields(from, optionalOfBookChanged_book),
+  };
+}
+
+export function parseBookChanged(value: unknown) {
+  const from = f.fields(value, "BookChanged");
+  return {
+    kind: f.word<"book-changed">(from, "kind"),
+    book: f.nested(parseBookChanged_book)(from, "book"),
   };
 }
 
@@ -1817,6 +1894,7 @@ export function parseOrdersUnfinishedError_orders(value: unknown) {
     number: f.number(from, "number"),
     unshipped: f.flag(from, "unshipped"),
     unpaidRefund: f.flag(from, "unpaidRefund"),
+    unpaid: f.flag(from, "unpaid"),
   };
 }
 
@@ -1869,6 +1947,7 @@ export const changeParsers = {
   "units-rebooked": parseUnitsRebooked,
   "payment-changed": parsePaymentChanged,
   "money-moved": parseMoneyMoved,
+  "book-changed": parseBookChanged,
   "payout-recorded": parsePayoutRecorded,
   "purchase-settled": parsePurchaseSettled,
   "hold-made": parseHoldMade,

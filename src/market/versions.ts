@@ -158,6 +158,8 @@ export const safeDefaultsSince = 16;
  * - A release can name the version of its hold.
  * - Two variants of a product cannot get the same options, and a new sale cannot have opened long ago.
  * - An item's name can be only digits.
+ * - All money is a movement in its purchase's book, also at the provider. An exchange's difference is never assumed.
+ * - An erasure can be refused while the buyer owes money.
  */
 export const recordedFactsSince = 17;
 

@@ -1,13 +1,12 @@
 /** Finds open refunds and unpaid orders before an erasure, which removes what is needed to pay or collect them. */
 import { commandFailure } from "../../lib/command-line/command-failure.ts";
-import type { Balance } from "../../market/money/balance.ts";
+import type { Balance, Need } from "../../market/money/balance.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
 
 export interface OpenRefund {
   readonly orders: readonly number[];
   readonly references: readonly string[];
-  /** Absent if the purchase is only unpaid. */
-  readonly need: { readonly reason: string; readonly amountMinor: number } | undefined;
+  readonly need: Need;
   readonly balance: Balance;
 }
 
@@ -29,18 +28,12 @@ export async function findOpenRefunds(
   }
 }
 
-/** Only the balance names a debt. If it is unknown, the need's amount says how much is in doubt. */
 export function describeOpenRefund({ orders, references, need, balance }: OpenRefund): string {
-  const { owedBy, amountMinor, providerRefundsMinor } = balance;
+  const { owedBy, amountMinor, unverified } = balance;
   const debt = {
     buyer: `the buyer owes ${amountMinor} in minor units`,
     shop: `you owe the buyer ${amountMinor} in minor units`,
     nobody: "nothing is owed",
-    unknown: need ? `up to ${need.amountMinor} in minor units in doubt` : "the amount is not known",
   }[owedBy];
-  const refunds =
-    providerRefundsMinor === undefined
-      ? ""
-      : ` Refunds at the provider should total ${providerRefundsMinor}.`;
-  return `Money is open for order #${orders.join(", #")}: ${need?.reason ?? "unpaid"}, ${debt}, payments ${JSON.stringify(references)}.${refunds}`;
+  return `Money is open for order #${orders.join(", #")}: ${need.reason}, ${debt}${unverified ? " (unverified)" : ""}, payments ${JSON.stringify(references)}.`;
 }

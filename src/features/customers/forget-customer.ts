@@ -20,6 +20,7 @@ import {
   personalRowOf,
   withoutCustomer,
 } from "../../market/changes/erased-rows.ts";
+import { hasUnpaidRefund } from "../../market/money/legacy/inferred-balance.ts";
 import { referenceDigest } from "../../market/money/order-payment.ts";
 import { rowsOf } from "../../market/state/market.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
@@ -33,8 +34,14 @@ import {
   recordEvent,
 } from "../../market/state/transaction.ts";
 import type { Table } from "../../market/tables/table.ts";
+import { recordedFactsSince } from "../../market/versions.ts";
 import { customerId, customerRules, resetPurchases } from "./purchases.ts";
-import { findRefusedHolds, findUnfinishedOrders, type ordersUnfinished } from "./unfinished-orders.ts";
+import {
+  findRefusedHolds,
+  findUnfinishedOrders,
+  openMoneyOf,
+  type ordersUnfinished,
+} from "./unfinished-orders.ts";
 
 /**
  * The command says how to erase, and not the rules, so that it does the same when a restore repeats it in a market with
@@ -84,7 +91,11 @@ export function forgetCustomer(
     const states = listedOrders
       .flatMap((number) => read(number) ?? [])
       .filter(({ order }) => isTheirs(order));
-    const unfinished = findUnfinishedOrders(states, read);
+    const unfinished = findUnfinishedOrders(states, read, (purchase) =>
+      market.rules.version >= recordedFactsSince
+        ? openMoneyOf(purchase)
+        : { unpaidRefund: hasUnpaidRefund(purchase), unpaid: false },
+    );
     const holds = findRefusedHolds(
       schema,
       listedChanges

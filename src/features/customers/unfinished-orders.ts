@@ -9,9 +9,9 @@ import type { AnyChange } from "../../market/changes/change.ts";
 import { hasPersonalTexts } from "../../market/changes/erased-rows.ts";
 import { fulfillmentStateOf } from "../../market/changes/order-units.ts";
 import type { Schema } from "../../market/core/schema.ts";
-import { balanceOf, providerRefundedAmount } from "../../market/money/balance.ts";
-import { payableAmount } from "../../market/money/payable.ts";
-import { gatherPurchase, isUnsettled, owedAmount, type PurchaseOrders } from "../../market/money/purchase.ts";
+import { balanceOf } from "../../market/money/balance.ts";
+import { bookOf } from "../../market/money/book.ts";
+import { gatherPurchase, type PurchaseOrders } from "../../market/money/purchase.ts";
 import { refusal } from "../../market/state/reply.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { hash } from "../../market/values/field-codecs.ts";
@@ -20,6 +20,7 @@ const unfinishedOrder = record("an unfinished order", {
   number: varint<OrderNumber>(),
   unshipped: flag(1),
   unpaidRefund: flag(2),
+  unpaid: flag(4),
 });
 export type UnfinishedOrder = CodecValue<typeof unfinishedOrder>;
 
@@ -48,19 +49,13 @@ export function findRefusedHolds(
 export const isUnshipped = (state: OrderState): boolean =>
   (fulfillmentStateOf(state) ?? "fulfilled") !== "fulfilled";
 
-/** A refund counts as unpaid until a payout program has confirmed it, or staff have said that they paid it. */
-function hasUnpaidRefund(purchase: PurchaseOrders): boolean {
-  const { states, missingOrders } = purchase;
-  if (!states.some(isUnsettled) && missingOrders.length === 0) return false;
-  // No program confirms a refund of a shared payment, so the answer does not depend on the sharers.
-  const { owedBy, providerRefundsMinor } = balanceOf(purchase, false);
-  if (owedBy === "shop") return true;
-  if (providerRefundsMinor !== undefined) return providerRefundsMinor > (providerRefundedAmount(states) ?? 0);
-  // The balance is also unknown if nobody said how an order was paid, although nothing was refunded.
-  return (
-    owedBy === "unknown" &&
-    (payableAmount(states) > 0 || missingOrders.length > 0 || states.some((state) => owedAmount(state) > 0))
-  );
+export type OpenMoney = Pick<UnfinishedOrder, "unpaidRefund" | "unpaid">;
+
+/** A pending refund can still fail, and an unchecked sum may hide a debt. */
+export function openMoneyOf(purchase: PurchaseOrders): OpenMoney {
+  const { owedBy, pendingMinor, stop } = balanceOf(bookOf(purchase));
+  const mayBeOwed = pendingMinor !== undefined || (stop === "unchecked" && owedBy === "nobody");
+  return { unpaidRefund: owedBy === "shop" || mayBeOwed, unpaid: owedBy === "buyer" };
 }
 
 const hasTextsToLose = ({ order, events = [] }: OrderState): boolean =>
@@ -73,16 +68,18 @@ const hasTextsToLose = ({ order, events = [] }: OrderState): boolean =>
 export function findUnfinishedOrders(
   states: readonly OrderState[],
   read: (number: OrderNumber) => OrderState | undefined,
+  judge: (purchase: PurchaseOrders) => OpenMoney = openMoneyOf,
 ): readonly UnfinishedOrder[] {
-  const unpaidByOrder = new Map<OrderNumber, boolean>();
+  const moneyByOrder = new Map<OrderNumber, OpenMoney>();
   return states.filter(hasTextsToLose).flatMap((state) => {
     const { number } = state.order;
-    if (!unpaidByOrder.has(number)) {
+    const money = moneyByOrder.getOrInsertComputed(number, () => {
       const purchase = gatherPurchase(number, read);
-      const isUnpaid = hasUnpaidRefund(purchase);
-      for (const { order } of purchase.states) unpaidByOrder.set(order.number, isUnpaid);
-    }
-    const [unshipped, unpaidRefund] = [isUnshipped(state), unpaidByOrder.get(number) === true];
-    return unshipped || unpaidRefund ? { number, unshipped, unpaidRefund } : [];
+      const open = judge(purchase);
+      for (const { order } of purchase.states) moneyByOrder.set(order.number, open);
+      return open;
+    });
+    const unshipped = isUnshipped(state);
+    return unshipped || money.unpaidRefund || money.unpaid ? { number, unshipped, ...money } : [];
   });
 }

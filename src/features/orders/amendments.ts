@@ -24,8 +24,15 @@ import {
   metadataProblem,
 } from "../../market/values/metadata.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
-import { allocationsSince, correctionsSince, integritySince } from "../../market/versions.ts";
+import {
+  allocationsSince,
+  correctionsSince,
+  integritySince,
+  recordedFactsSince,
+} from "../../market/versions.ts";
 import { ifRevisionField } from "./if-revision.ts";
+import { checkHandBack, handBackRefusals } from "./money/hand-back.ts";
+import { contextField, loadsPurchase } from "./money/purchase-command.ts";
 import { allocationField, orderRules } from "./order-request.ts";
 import {
   fieldRequired,
@@ -33,6 +40,7 @@ import {
   orderStateReply,
   refundTooLarge,
   toOrderStateReply,
+  tooManyEvents,
 } from "./replies.ts";
 
 /**
@@ -41,7 +49,6 @@ import {
  */
 export const eventsOfKindMax = 100;
 
-export const tooManyEvents = refusal("too-many-changes", 202, {});
 export const lineNotFound = refusal("line-not-found", 245, { line: lineIndex });
 export const metadataTooLarge = refusal("metadata-too-large", 220, {});
 
@@ -60,7 +67,7 @@ export const erasureFieldsFor = ({ market }: Transaction, customer: string | und
 export const eventCommandDefaults = {
   since: integritySince,
   from: "client",
-  loads: ({ order }: { readonly order: OrderNumber }) => ({ orders: [order] }),
+  loads: loadsPurchase,
   work: unknownLinesWork,
   replies: [orderStateReply],
 } as const;
@@ -72,7 +79,8 @@ const refundCommand = command({
   ...eventCommandDefaults,
   kind: "refund",
   code: 200,
-  since({ of, line, paidElsewhere }) {
+  since({ of, line, paidElsewhere, context }) {
+    if (context !== undefined) return recordedFactsSince;
     if (paidElsewhere !== undefined) return allocationsSince;
     return (of ?? line) === undefined ? integritySince : correctionsSince;
   },
@@ -82,12 +90,21 @@ const refundCommand = command({
     reference: orderFields.reference,
     ...refundTarget,
     ...paidElsewhereField(64),
+    ...contextField(256),
     ...ifRevisionField,
   },
   affects: affectsNoItems,
-  refusals: [...missingOrCancelledRefusals, refundTooLarge, tooManyEvents, lineNotFound, fieldRequired],
+  refusals: [
+    ...missingOrCancelledRefusals,
+    refundTooLarge,
+    tooManyEvents,
+    lineNotFound,
+    fieldRequired,
+    ...handBackRefusals,
+  ],
   changes: [orderRefunded],
-  decide(transaction, { order, refundMinor, reference, of, line, paidElsewhere }) {
+  decide(transaction, request) {
+    const { order, refundMinor, reference, of, line, paidElsewhere } = request;
     const state = loadOrderState(transaction, order);
     if (state === undefined) return { reason: "order-not-found", order } as const;
     const available = state.order.side === "buy" ? refundableAmount(state) : 0;
@@ -131,6 +148,7 @@ const refundCommand = command({
     const isRest = available > 0 && refundMinor === available;
     return (
       (isRest ? undefined : checkEventLimit(state, event.kind)) ??
+      checkHandBack(transaction, request, refundMinor) ??
       toOrderStateReply(recordEvent(transaction, state, event))
     );
   },

@@ -14,7 +14,6 @@ import {
   refundableAmount,
   refundSteps,
 } from "../../market/money/order-amounts.ts";
-import { purchaseOrdersMax } from "../../market/money/purchase.ts";
 import { RefundAllocator } from "../../market/money/refund-allocator.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { loadOrderState, recordEvent, type Transaction } from "../../market/state/transaction.ts";
@@ -22,7 +21,7 @@ import { type RefundTarget, refundableParts, refundTarget } from "../../market/t
 import { paidElsewhereField } from "../../market/tables/refund-allocation.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { orderFields } from "../../market/values/field-codecs.ts";
-import { allocationsSince, safeDefaultsSince } from "../../market/versions.ts";
+import { allocationsSince, recordedFactsSince, safeDefaultsSince } from "../../market/versions.ts";
 import {
   afterCancellationField,
   checkEventLimit,
@@ -32,7 +31,14 @@ import {
   namedRefundRefusals,
 } from "./amendments.ts";
 import { ifRevisionField } from "./if-revision.ts";
-import { foundOrders, loadPurchase, purchaseChanged, purchaseCommandDefaults } from "./payouts.ts";
+import { checkHandBack, handBackRefusals } from "./money/hand-back.ts";
+import {
+  contextField,
+  loadPurchase,
+  purchaseCommandDefaults,
+  purchaseOrders,
+} from "./money/purchase-command.ts";
+import { orderRules } from "./order-request.ts";
 import { refundTooLarge, toOrderStateReply } from "./replies.ts";
 
 /** What the request leaves out stays as it was, except that the amount of a reversed refund becomes its debt. */
@@ -48,9 +54,11 @@ const correctionBody = {
   ...paidElsewhereField(64),
   reallocate: optional(256, constant(true)),
   ...ifRevisionField,
-  /** The `purchaseVersion` that the caller saw. It comes with the purchase's orders, which the front-end looks up. */
+  /** The `purchaseVersion` that the caller saw. */
   purchaseVersion: optional(512, varint()),
-  purchase: excludeFromRetryHash(optional(1024, foundOrders(purchaseOrdersMax))),
+  /** Release 2.0 sent the purchase's orders here, instead of in `context`. */
+  purchase: excludeFromRetryHash(optional(1024, purchaseOrders)),
+  ...contextField(2048),
 };
 type CorrectionRequest = RecordOf<typeof correctionBody>;
 
@@ -113,6 +121,15 @@ function decideCorrection(transaction: Transaction, state: OrderState, request: 
       { kind: "refund", refundId: id + 1, refundMinor: freedMinor, freedBy: id },
       request.freedPaidElsewhere,
     );
+  const outMinor = (refund: typeof freed): number =>
+    refund !== false && refund.paidElsewhere ? refund.refundMinor : 0;
+  const refused = checkHandBack(
+    transaction,
+    request,
+    outMinor(replacement) + outMinor(freed) - outMinor(withdrawn),
+    wasPaidElsewhere || reversal ? 0 : Math.min(outMinor(replacement), old.refundMinor),
+  );
+  if (refused !== undefined) return refused;
   // The old reference describes the old way of paying, and must not escape an erasure that is under way.
   const { customer } = state.order;
   const keepsReference = paidElsewhere === wasPaidElsewhere && old.texts?.customer === customer;
@@ -127,25 +144,33 @@ function decideCorrection(transaction: Transaction, state: OrderState, request: 
       ...anew,
       ...(freed && { freed }),
       ...afterCancellationField(state),
+      ...(orderRules.of(transaction.market).keepsBook && { keepsMethod: true }),
     }),
   );
 }
+
+const withContext = ({ purchase: orders = [], ...request }: CorrectionRequest) => ({
+  context: { orders },
+  ...request,
+});
 
 const correctRefund = command({
   ...eventCommandDefaults,
   kind: "correct-refund",
   code: 243,
-  since: ({ purchase, purchaseVersion }) =>
-    (purchase ?? purchaseVersion) === undefined ? allocationsSince : safeDefaultsSince,
+  since({ purchase, purchaseVersion, context }) {
+    if (context !== undefined) return recordedFactsSince;
+    return (purchase ?? purchaseVersion) === undefined ? allocationsSince : safeDefaultsSince;
+  },
   body: correctionBody,
-  loads: ({ order, purchase = [] }) => purchaseCommandDefaults.loads({ order, purchase }),
-  work: ({ order, purchase = [] }) => purchaseCommandDefaults.work({ order, purchase }),
+  loads: (request) => purchaseCommandDefaults.loads(withContext(request)),
+  work: (request) => purchaseCommandDefaults.work(withContext(request)),
   affects: affectsNoItems,
   refusals: [
     ...namedRefundRefusals,
     refundTooLarge,
     lineNotFound,
-    purchaseChanged,
+    ...handBackRefusals,
     refusal("already-corrected", 203, { refundId: varint(), correctedBy: varint() }),
     refusal("refund-has-no-part", 204, {}),
   ],
@@ -153,8 +178,7 @@ const correctRefund = command({
   decide(transaction, request) {
     const state = loadOrderState(transaction, request.order);
     if (state === undefined) return { reason: "order-not-found", order: request.order } as const;
-    const { purchase = [], purchaseVersion } = request;
-    if (purchaseVersion !== undefined && loadPurchase(transaction, { ...request, purchase }).reason)
+    if (request.purchaseVersion !== undefined && loadPurchase(transaction, withContext(request)).reason)
       return { reason: "purchase-changed" } as const;
     return checkEventLimit(state, "refund-corrected") ?? decideCorrection(transaction, state, request);
   },

@@ -13,7 +13,12 @@ import type { Feature } from "../../market/core/feature.ts";
 import { defaultLocation } from "../../market/items/item-stock.ts";
 import { taxesOf } from "../../market/money/allocation/payment-parts.ts";
 import { grandTotal } from "../../market/money/order-amounts.ts";
-import { currentReference, isErased } from "../../market/money/order-payment.ts";
+import {
+  currentDigest,
+  currentReference,
+  isErased,
+  referenceDigest,
+} from "../../market/money/order-payment.ts";
 import type { Market } from "../../market/state/market.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { type OneOf, refusal } from "../../market/state/reply.ts";
@@ -26,10 +31,12 @@ import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { inheritMetadata } from "../../market/values/metadata.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
-import { integritySince, safeDefaultsSince } from "../../market/versions.ts";
+import { integritySince, recordedFactsSince, safeDefaultsSince } from "../../market/versions.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
 import { ifRevisionField } from "./if-revision.ts";
+import { checkHandBack, handBackRefusals } from "./money/hand-back.ts";
+import { contextField, loadsPurchase } from "./money/purchase-command.ts";
 import {
   addLineItemsToWriteSet,
   checkSingleLineOrder,
@@ -78,6 +85,7 @@ const exchangeBody = {
    */
   offer: optional(2048, hash),
   ...paymentFlags,
+  ...contextField(256),
   /** Set if the request had no list of adjustments, not even an empty one. */
   adjustmentsOmitted: excludeFromRetryHash(optional(8192, constant(true))),
   ...ifRevisionField,
@@ -146,6 +154,17 @@ function needsAdjustments(market: Market, { order }: OrderState, { returned }: E
   return orderRules.of(market).asksForDiscounts && order.details?.adjustments?.some(lowersCredit) === true;
 }
 
+/** The old order's reference names no payment of the difference. */
+function isUnpaid(
+  market: Market,
+  state: OrderState,
+  { unpaid, paidElsewhere, reference }: ExchangeRequest,
+): boolean {
+  const isPaid =
+    paidElsewhere ?? (reference !== undefined && referenceDigest(reference) !== currentDigest(state));
+  return unpaid ?? (orderRules.of(market).keepsBook && !isPaid);
+}
+
 function decideExchange(transaction: Transaction, request: ExchangeRequest & OfferedUnits) {
   const { market } = transaction;
   const plan = planExchange(transaction, request);
@@ -173,6 +192,8 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
   const differenceMinor = grandTotal({ lines, totalMinor, details: request }) - creditMinor;
   if (request.expected !== undefined && request.expected.differenceMinor !== differenceMinor)
     return { reason: "difference-changed", differenceMinor } as const;
+  const refused = checkHandBack(transaction, request, -differenceMinor);
+  if (refused !== undefined) return refused;
   applyReturn(transaction, plan, { exchangedFor: newOrderNumber(market) });
   const place = (): PlacedDecision =>
     addOrder(
@@ -181,7 +202,7 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
       {
         ...purchase,
         exchange: { of: request.order, creditMinor },
-        unpaid: differenceMinor > 0 ? request.unpaid : undefined,
+        unpaid: (differenceMinor > 0 && isUnpaid(market, state, request)) || undefined,
       },
       lines,
       totalMinor,
@@ -195,14 +216,15 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
 const exchangeCommand = command({
   kind: "exchange",
   code: 230,
-  since: (request) =>
-    request.unpaid || request.adjustmentsOmitted
-      ? safeDefaultsSince
-      : Math.max(integritySince, minRulesForAdjustments(request)),
+  since(request) {
+    if (request.context !== undefined) return recordedFactsSince;
+    if (request.unpaid || request.adjustmentsOmitted) return safeDefaultsSince;
+    return Math.max(integritySince, minRulesForAdjustments(request));
+  },
   from: "client",
   body: exchangeBody,
   problem: (request) => checkSingleLineOrder(request) ?? validateReturnRequest(request.returned),
-  loads: ({ order }) => ({ orders: [order] }),
+  loads: loadsPurchase,
   affects(request, writeSet) {
     writeSet.addItemsOfOrder(request.order);
     addLineItemsToWriteSet(request, writeSet);
@@ -219,6 +241,7 @@ const exchangeCommand = command({
     ...missingOrCancelledRefusals,
     ...returnRefusals,
     ...lineRefusals,
+    ...handBackRefusals,
     invalidAdjustments,
     refusal("difference-changed", 230, differenceFields),
   ],

@@ -10,15 +10,23 @@ import { orderCancelled, orderPlaced } from "../../market/changes/order-changes.
 import { command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
+import { refundableAmount } from "../../market/money/order-amounts.ts";
 import { outOfRange, stockRefusals } from "../../market/stock/stock-refusals.ts";
 import { minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { paidElsewhereField } from "../../market/tables/refund-allocation.ts";
 import { skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
-import { allocationsSince, integritySince, safeDefaultsSince } from "../../market/versions.ts";
-import { cancelOrder } from "./cancel-order.ts";
+import {
+  allocationsSince,
+  integritySince,
+  recordedFactsSince,
+  safeDefaultsSince,
+} from "../../market/versions.ts";
+import { cancelOrder, findUncancelledOrder } from "./cancel-order.ts";
 import { decodeOrderRequests } from "./encoded-orders.ts";
 import { ifRevisionField } from "./if-revision.ts";
+import { checkHandBack, handBackRefusals } from "./money/hand-back.ts";
+import { contextField, loadsPurchase } from "./money/purchase-command.ts";
 import {
   addLineItemsToWriteSet,
   checkSingleLineOrder,
@@ -74,12 +82,17 @@ const placeCommand = command({
 const cancelCommand = command({
   kind: "cancel",
   code: 8,
-  since: ({ writeOff, paidElsewhere }) =>
-    paidElsewhere !== undefined ? allocationsSince : writeOff ? integritySince : 1,
+  since({ writeOff, paidElsewhere, context }) {
+    if (context !== undefined) return recordedFactsSince;
+    return paidElsewhere !== undefined ? allocationsSince : writeOff ? integritySince : 1;
+  },
   from: "client",
   body: { order: varint<OrderNumber>() },
-  later: { code: 150, body: { ...writeOffField(1), ...paidElsewhereField(2), ...ifRevisionField } },
-  loads: ({ order }) => ({ orders: [order] }),
+  later: {
+    code: 150,
+    body: { ...writeOffField(1), ...paidElsewhereField(2), ...contextField(4), ...ifRevisionField },
+  },
+  loads: loadsPurchase,
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   work: unknownLinesWork,
   replies: [cancelledReply, returnedReply, orderStateReply],
@@ -89,10 +102,17 @@ const cancelCommand = command({
     outOfRange,
     nothingToWriteOff,
     shippedUnitsRefusal,
+    ...handBackRefusals,
   ],
   changes: [orderCancelled, cancellationRefunded, unitsWrittenOff],
-  decide(transaction, { order: number, writeOff, paidElsewhere }) {
-    const state = cancelOrder(transaction, number, writeOff, paidElsewhere);
+  decide(transaction, request) {
+    const { order: number, writeOff, paidElsewhere, context } = request;
+    const before = context && findUncancelledOrder(transaction, number);
+    const outMinor =
+      before && !("reason" in before) && before.order.side === "buy" ? refundableAmount(before) : 0;
+    const state =
+      checkHandBack(transaction, request, outMinor) ??
+      cancelOrder(transaction, number, writeOff, paidElsewhere);
     if ("reason" in state) return state;
     if (state.events !== undefined) return { ...toOrderStateReply(state), cancelledAt: transaction.at };
     const { order, returns } = state;

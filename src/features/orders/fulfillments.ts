@@ -29,7 +29,7 @@ import { lineIndex, personalText } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { balancesSince, correctionsSince, integritySince, safeDefaultsSince } from "../../market/versions.ts";
-import { checkEventLimit, erasureFieldsFor, eventCommandDefaults, tooManyEvents } from "./amendments.ts";
+import { checkEventLimit, erasureFieldsFor, eventCommandDefaults } from "./amendments.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
 import { ifRevisionField } from "./if-revision.ts";
 import {
@@ -41,7 +41,7 @@ import {
   recordParcelAtOtherLocation,
   unpackParcel,
 } from "./parcels.ts";
-import { missingOrCancelledRefusals, toOrderStateReply } from "./replies.ts";
+import { missingOrCancelledRefusals, toOrderStateReply, tooManyEvents } from "./replies.ts";
 import { hasDuplicateLine } from "./returns.ts";
 import { shelfRules } from "./shipping-lines.ts";
 

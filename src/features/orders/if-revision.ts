@@ -4,15 +4,14 @@
  * its own change never refuses it.
  */
 import { list, optional, varint } from "../../lib/codec.ts";
-import type { OrderNumber, Position } from "../../lib/units.ts";
+import type { OrderNumber } from "../../lib/units.ts";
 import { revisionsOf } from "../../market/changes/order-revision.ts";
 import type { Policy } from "../../market/core/policy.ts";
+import { isPayoutNote } from "../../market/money/legacy/older-records.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { loadOrderState } from "../../market/state/transaction.ts";
-import { eventsOfKind } from "../../market/tables/order-events.ts";
-import type { OrderState } from "../../market/tables/rows.ts";
 import { text } from "../../market/values/field-codecs.ts";
-import type { Metadata } from "../../market/values/metadata.ts";
+import { recordedFactsSince } from "../../market/versions.ts";
 
 export const ifRevisionField = { ifRevision: optional(32768, varint()) };
 
@@ -22,21 +21,6 @@ const orderChangedSince = refusal(
   { revision: varint(), changes: list(text("a kind of change")) },
   ({ revision, changes }) => [`revision ${revision}`, ...changes].join(", "),
 );
-
-/** Whether a patch changed only the key `payout`. Payout programs write it after refunds, which must not stop staff. */
-function isPayoutNote(state: OrderState, position: Position): boolean {
-  const patches = eventsOfKind(state, "order-changed");
-  const index = patches.findIndex((patch) => patch.position === position);
-  if (index === -1) return false;
-  const [before, after] = [patches[index - 1]?.texts ?? state.order.details, patches[index]?.texts];
-  const keysNotIn = (some: Metadata = [], others: Metadata = []): string[] =>
-    some.flatMap(({ key, value }) => (others.some((it) => it.key === key && it.value === value) ? [] : key));
-  const keys = [
-    ...keysNotIn(before?.metadata, after?.metadata),
-    ...keysNotIn(after?.metadata, before?.metadata),
-  ];
-  return keys.length > 0 && keys.every((key) => key === "payout");
-}
 
 export const refuseChangedOrder: Policy<
   { readonly kind: string; readonly order: OrderNumber; readonly ifRevision?: number },
@@ -49,7 +33,8 @@ export const refuseChangedOrder: Policy<
     const state = loadOrderState(transaction, command.order);
     if (state === undefined) return decide(command);
     const all = revisionsOf(state);
-    const unseen = all.slice(seen).filter(({ position }) => !isPayoutNote(state, position));
+    const countsAll = transaction.market.rules.version >= recordedFactsSince;
+    const unseen = all.slice(seen).filter(({ position }) => countsAll || !isPayoutNote(state, position));
     const changes = [
       ...new Set(unseen.map(({ kind }) => (kind === "payment-erased" ? "customer-erased" : kind))),
     ];

@@ -148,6 +148,8 @@ export const orderRules = defineRuleSet(
     requiresReturnLocation: false,
     /** Whether an exchange of discounted units must have adjustments. If not, the new goods get no discount. */
     asksForDiscounts: false,
+    /** Whether an exchange's difference is unpaid unless the request says otherwise, and a corrected refund keeps its method. */
+    keepsBook: false,
   },
   {
     [batchKeysSince]: { cancellationMayExceedMaximum: true, ordersUseCanonicalNames: true },
@@ -156,7 +158,7 @@ export const orderRules = defineRuleSet(
     [allocationsSince]: { storesAllocations: true },
     [connectorsSince]: { skipsRedundantPatches: true, storesSkus: true },
     [safeDefaultsSince]: { spreadsIncludedTax: true, requiresRefundWay: true, requiresReturnLocation: true },
-    [recordedFactsSince]: { asksForDiscounts: true },
+    [recordedFactsSince]: { asksForDiscounts: true, keepsBook: true },
   },
 );
 

@@ -69,6 +69,8 @@ export const orderStateReply = reply({
 export const toOrderStateReply = ({ cancellation, ...history }: OrderState) =>
   ({ kind: "order-state", ...history, ...(cancellation && { cancelledAt: cancellation.at }) }) as const;
 
+export const tooManyEvents = refusal("too-many-changes", 202, {});
+
 /** Refuses a refund that is too large. `available` is the amount that can still be refunded. */
 export const refundTooLarge = refusal(
   "refund-too-large",

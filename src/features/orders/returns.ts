@@ -39,11 +39,14 @@ import {
   correctionsSince,
   integritySince,
   journalSince,
+  recordedFactsSince,
   stockSince,
 } from "../../market/versions.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
 import { ifRevisionField } from "./if-revision.ts";
+import { checkHandBack, handBackRefusals } from "./money/hand-back.ts";
+import { contextField, loadsPurchase } from "./money/purchase-command.ts";
 import { allocationField, orderRules } from "./order-request.ts";
 import {
   checkWriteOff,
@@ -303,7 +306,8 @@ function moveReturnedUnits(
 const returnUnitsCommand = command({
   kind: "return-units",
   code: 18,
-  since({ restock, location, refundMinor, states, exchangedFor, paidElsewhere }) {
+  since({ restock, location, refundMinor, states, exchangedFor, paidElsewhere, context }) {
+    if (context !== undefined) return recordedFactsSince;
     if (paidElsewhere !== undefined) return allocationsSince;
     if (!restock && location !== undefined) return balancesSince;
     if (exchangedFor !== undefined) return correctionsSince;
@@ -320,20 +324,23 @@ const returnUnitsCommand = command({
      */
     exchangedFor: optional(16, varint<OrderNumber>()),
     ...paidElsewhereField(32),
+    ...contextField(256),
     ...ifRevisionField,
   },
   problem: validateReturnRequest,
-  loads: ({ order }) => ({ orders: [order] }),
+  loads: loadsPurchase,
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   work: unknownLinesWork,
   replies: [returnedReply, orderStateReply],
-  refusals: [...missingOrCancelledRefusals, ...returnRefusals],
+  refusals: [...missingOrCancelledRefusals, ...returnRefusals, ...handBackRefusals],
   changes: [unitsReturned],
   decide(transaction, request) {
     const before = findUncancelledOrder(transaction, request.order);
     if ("reason" in before) return before;
     const plan = planReturn(transaction, before, request);
     if ("reason" in plan) return plan;
+    const refused = checkHandBack(transaction, request, plan.refundMinor);
+    if (refused !== undefined) return refused;
     const state = applyReturn(transaction, plan, request);
     const { order, returns = [], events } = state;
     return events === undefined ? ({ kind: "returned", order, returns } as const) : toOrderStateReply(state);

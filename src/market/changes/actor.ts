@@ -15,7 +15,7 @@ import {
   varint,
 } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
-import { movementMethods } from "../tables/order-events.ts";
+import { movementMethods } from "../tables/book-change.ts";
 import { commandPosition, orderFields, personalText, text } from "../values/field-codecs.ts";
 import { type ChangeRow, change } from "./change.ts";
 

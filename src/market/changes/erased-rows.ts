@@ -52,6 +52,7 @@ const personalFieldNames = new Set([
   "tracking",
   "metadata",
   "transferKey",
+  "references",
   "movementReference",
 ]);
 

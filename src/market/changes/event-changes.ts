@@ -5,7 +5,10 @@
 
 import { list, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
+import { isOutside } from "../money/movements.ts";
 import { markOf } from "../money/order-amounts.ts";
+import { referenceDigest } from "../money/order-payment.ts";
+import type { MovementRow } from "../tables/book-change.ts";
 import {
   eventFields,
   type OrderEvent,
@@ -117,6 +120,64 @@ export const orderChanged = change({
     renderEvent("changed", order, { metadata: metadataForApi(texts.metadata) ?? {} }),
 });
 
+type Booked = RecordedEvent<"book-changed">;
+
+/**
+ * Programs that pay by the feed's amounts deduct `money-moved`, so only money outside the provider has that kind. The
+ * order's own payment is shown as `payment-changed`.
+ */
+function bookInFeed({ order, texts, book }: Omit<Booked, "kind">): readonly RecordedEvent[] {
+  const { states, stop, resumed } = book;
+  const shown: RecordedEvent[] = [];
+  const others: MovementRow[] = [];
+  for (const row of book.movements?.filter(({ isOwn }) => !isOwn) ?? []) {
+    const { amountMinor, method, takesBack } = row;
+    if (isOutside(row))
+      shown.push({ kind: "money-moved", order, amountMinor, ...(takesBack && { correction: true }) });
+    else if (method === "written-off" && !takesBack)
+      shown.push({ kind: "purchase-settled", order, failedMinor: 0 });
+    else others.push(row);
+  }
+  if (others.length > 0 || (states ?? stop ?? resumed) !== undefined)
+    shown.push({ kind: "book-changed", order, texts, book: { ...book, movements: others } });
+  return shown;
+}
+
+function bookForFeed({ texts, book: { movements = [], states, stop, resumed } }: Omit<Booked, "kind">) {
+  const referenceOf = (digest?: number) => texts.references?.find((text) => referenceDigest(text) === digest);
+  const rows = movements.map(({ id, amountMinor, state, digest, takesBack }) => {
+    return { id, amountMinor, state, reference: referenceOf(digest), takesBack };
+  });
+  return {
+    movements: rows.length > 0 ? rows : undefined,
+    states: states?.map(({ id, state, digest }) => ({ id, state, reference: referenceOf(digest) })),
+    stop,
+    resumed,
+  };
+}
+
+/** What staff have entered. */
+export const bookChanged = change({
+  kind: "book-changed",
+  code: 80,
+  fields: eventFields.booked,
+  personal: "texts",
+  movements: () => [],
+  show: (event) => renderEvent("book", event.order, bookForFeed(event)),
+  shownAs: bookInFeed,
+});
+
+/** What a payout program has entered. */
+export const bookCopied = change({
+  kind: "book-copied",
+  code: 81,
+  fields: eventFields.booked,
+  personal: "texts",
+  movements: () => [],
+  show: ({ order }) => ({ number: order }),
+  shownAs: bookInFeed,
+});
+
 export const paymentChanged = change({
   kind: "payment-changed",
   code: 72,
@@ -125,6 +186,7 @@ export const paymentChanged = change({
   movements: () => [],
   show: ({ order, paid = "unstated" as const, texts, amountMinor }) =>
     renderEvent("payment", order, { paid, reference: texts.reference, amountMinor }),
+  shownAs: (event) => [event, ...bookInFeed({ ...event, book: event.book ?? {} })],
 });
 
 export const paymentErased = change({
@@ -137,7 +199,7 @@ export const paymentErased = change({
   shownAs: () => [],
 });
 
-/** The feed omits outcomes, so that a payout program does not wake itself. An order's history shows `settled`. */
+/** An outcome of release 2.0 or earlier. The feed omits it, and an order's history shows `settled`. */
 export const payoutRecorded = change({
   kind: "payout-recorded",
   code: 74,
@@ -195,7 +257,7 @@ export const paymentImplied = change({
   followsOrder: true,
 });
 
-/** Makes payout programs compare these orders again. Old programs skip new kinds, so it is shown as refunds of 0. */
+/** Release 2.0 and earlier ones woke payout programs with this. Their feed has shown it as refunds of 0. */
 export const payoutPrompted = change({
   kind: "payout-prompted",
   code: 76,
@@ -221,6 +283,8 @@ export const eventChanges = [
   payoutRecorded,
   purchaseSettled,
   moneyMoved,
+  bookChanged,
+  bookCopied,
 ] as const;
 
 const eventKindNames = new Set(eventChanges.map(({ name }) => name));

@@ -14,7 +14,9 @@ const raisesRevision = {
   "payment-erased": true,
   "purchase-settled": true,
   "money-moved": true,
-  // A program records this after each refund, which must not stop staff.
+  "book-changed": true,
+  // A program records these after each refund, which must not stop staff.
+  "book-copied": false,
   "payout-recorded": false,
   // This event is a part of the cancellation, which counts.
   "cancellation-refunded": false,

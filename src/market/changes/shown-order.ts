@@ -2,8 +2,9 @@
 
 import { isoTime } from "../../lib/iso-time.ts";
 import type { BalanceStep } from "../money/allocation/order-balances.ts";
+import { shownPayment } from "../money/movements.ts";
 import { grandTotal, paidElsewhereTotal, refundedTotal, refundSteps } from "../money/order-amounts.ts";
-import { currentReference, shownPayment } from "../money/order-payment.ts";
+import { currentReference } from "../money/order-payment.ts";
 import { withBreakdowns } from "../money/refund-breakdown.ts";
 import { eventsOfKind, type RecordedEvent } from "../tables/order-events.ts";
 import type { OrderHistory, ReturnRow } from "../tables/rows.ts";
@@ -17,13 +18,6 @@ const undefinedIfEmpty = <T>(all: readonly T[]): readonly T[] | undefined =>
 /** The order's metadata after its last change. */
 export const currentMetadata = (history: OrderHistory): Metadata | undefined =>
   (eventsOfKind(history, "order-changed").at(-1)?.texts ?? history.order.details)?.metadata;
-
-/** The metadata key `payout`, if a change of the order has set it. The first metadata may come from the buyer's hold. */
-export function payoutNote(history: OrderHistory): string | undefined {
-  const noteIn = (metadata?: Metadata) => metadata?.find(({ key }) => key === "payout")?.value;
-  const notes = eventsOfKind(history, "order-changed").map(({ texts }) => noteIn(texts.metadata));
-  return notes.some((note) => note !== noteIn(history.order.details?.metadata)) ? notes.at(-1) : undefined;
-}
 
 /**
  * Returns the customer who owns the order's current metadata. Erasing that customer must remove the metadata. Partway
@@ -191,7 +185,6 @@ export function historyForApi(history: OrderHistory) {
     olderRefundSteps: older || undefined,
     refunds: withoutGoods,
     metadata: metadataForApi(currentMetadata(history)),
-    payoutNote: payoutNote(history),
     holdReference,
     paid: payment.paid,
     paidMinor: payment.amountMinor,

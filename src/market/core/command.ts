@@ -188,14 +188,19 @@ export function command<
 ): CommandKind<CommandOf<Kind, From, Body & Later>, NoInfer<Replies>, NoInfer<Refusals>, NoInfer<Changes>> {
   const { kind, code, body, later: more, problem, ...behaviour } = description;
   const fields: AnyFields = description.from === "client" ? { ...body, ...idField } : body;
-  const bodyOnly = Object.entries(fields).filter(([, codec]) => !codecsExcludedFromRetryHash.has(codec));
-  const encoding = (of: AnyFields): Member<never> => {
-    const base = member("kind", kind, code, of) as Member<never>;
+  const hashedOnly = <Fields extends AnyFields>(all: Fields): Fields =>
+    Object.fromEntries(
+      Object.entries(all).filter(([, codec]) => !codecsExcludedFromRetryHash.has(codec)),
+    ) as Fields;
+  const encoding = (select: typeof hashedOnly): Member<never> => {
+    const base = member("kind", kind, code, select(fields)) as Member<never>;
     const valid = problem === undefined ? base : { ...base, codec: checked(base.codec, problem) };
-    return (more === undefined ? valid : extendedMember(valid, more.code, more.body)) as Member<never>;
+    return (
+      more === undefined ? valid : extendedMember(valid, more.code, select(more.body))
+    ) as Member<never>;
   };
   const decide = behaviour.decide as CommandKind<unknown>["decide"];
-  return { ...behaviour, decide, ...encoding(fields), body: encoding(Object.fromEntries(bodyOnly)) };
+  return { ...behaviour, decide, ...encoding((all) => all), body: encoding(hashedOnly) };
 }
 
 const noLoads: RowsToLoad = {};

@@ -1,301 +1,90 @@
-/**
- * Says who owes whom how much for a purchase, or that this is not known. Replies, lists, reports and the back office
- * show this answer, and compute none of their own. docs/build/payouts.md#who-owes-whom has examples.
- */
+/** Says who owes whom, and who may pay. Replies, lists, reports and the back office show this, and compute nothing else. */
 import type { OrderNumber } from "../../lib/units.ts";
-import { eventsOfKind } from "../tables/order-events.ts";
+import type { Stop } from "../tables/book-change.ts";
+import { stops } from "../tables/book-change.ts";
 import type { OrderState } from "../tables/rows.ts";
-import { sum } from "./allocation/line-shares.ts";
-import { refundSteps } from "./order-amounts.ts";
-import {
-  chargedAmount,
-  currentDigest,
-  droppedSharerOf,
-  movementsOf,
-  paymentAmount,
-  paymentWay,
-  statedWay,
-  uncollectedAmount,
-} from "./order-payment.ts";
-import { isPayable, payableDifference } from "./payable.ts";
-import {
-  lastMoneyChange,
-  lastSettlementByHand,
-  latestOutcome,
-  owedAmount,
-  type PurchaseOrders,
-  parentOf,
-  statesBefore,
-  statesBeforeStatements,
-  statesWithPaymentsBefore,
-} from "./purchase.ts";
+import { type Book, heldByProvider } from "./book.ts";
+import { total } from "./movements.ts";
+import { uncollectedAmount } from "./order-payment.ts";
 
-export const debtors = ["buyer", "shop", "nobody", "unknown"] as const;
+export const debtors = ["buyer", "shop", "nobody"] as const;
 
+/** Amounts are positive, or else undefined. */
 export interface Balance {
   readonly owedBy: (typeof debtors)[number];
-  /** The debt of the buyer or the shop. It is positive. */
-  readonly amountMinor?: number;
-  /**
-   * What the provider should have refunded in all, while no payout program has confirmed it. A debt beside it holds
-   * once the provider has refunded exactly this.
-   */
-  readonly providerRefundsMinor?: number;
+  readonly amountMinor: number | undefined;
+  readonly stop: Stop | undefined;
+  readonly unverified: true | undefined;
+  /** What staff may pay outside the provider now. */
+  readonly byHandMinor: number | undefined;
+  /** What the provider can refund of the shop's debt. */
+  readonly byProviderMinor: number | undefined;
+  readonly pendingMinor: number | undefined;
 }
 
-type States = readonly OrderState[];
-type Outcome = NonNullable<ReturnType<typeof latestOutcome>>;
+/** Under any other stop, the sum itself is in doubt. */
+export const allowsPayingByHand = (stop: Stop | undefined): boolean =>
+  stop === "failed" || stop === "overpaid";
 
-const unknown: Balance = { owedBy: "unknown" };
-const nobody: Balance = { owedBy: "nobody" };
-
-/** In this file, a debt is positive if the buyer owes it, and negative if the shop does. */
-const balanceWith = (debtMinor: number): Balance =>
-  debtMinor === 0 ? nobody : { owedBy: debtMinor > 0 ? "buyer" : "shop", amountMinor: Math.abs(debtMinor) };
-
-/** What the provider should have received for the order. An unstated payment counts, as it does for payout programs. */
-const receivedByProvider = (state: OrderState): number =>
-  (statedWay(state) ?? "provider") === "provider" ? Math.max(0, paymentAmount(state)) : 0;
-
-const usesProvider = (states: States): boolean => states.some((state) => receivedByProvider(state) > 0);
-
-const hasUnstatedPayment = (states: States): boolean =>
-  states.some(
-    (state) => chargedAmount(state) > 0 && paymentWay(state, parentOf(states, state)) === undefined,
-  );
-
-/** What a charge, a refund or a movement adds to the debt, and to the money at the provider. */
-interface Entry {
-  readonly position: number;
-  debtMinor: number;
-  readonly receivedMinor: number;
-  /** What the shop has paid in place of a refund by the provider, which therefore still holds that money. */
-  readonly insteadMinor?: number;
-}
-
-/** A late payment shares its position with the movement out that it follows. */
-const byOccurrence = (a: Entry, b: Entry): number =>
-  a.position - b.position || a.receivedMinor - b.receivedMinor;
-
-/**
- * A payment at the provider is dated at its order. But a part that was stated after money went out may replace that
- * money, so it is dated there. Otherwise the replay would count both for a while, and refund the excess. `paidOutAt` has
- * the positions of the purchase's movements out, newest first.
- */
-function latePayments(state: OrderState, paidOutAt: readonly number[]): readonly Entry[] {
-  let restMinor = receivedByProvider(state);
-  return paidOutAt.flatMap((position) => {
-    const [earlier] = restMinor > 0 ? statesBefore([state], position) : [];
-    const lateMinor = earlier ? restMinor - receivedByProvider(earlier) : 0;
-    if (lateMinor <= 0) return [];
-    restMinor -= lateMinor;
-    return { position, debtMinor: -lateMinor, receivedMinor: lateMinor };
-  });
-}
-
-/** The order's charge, refunds and movements, as if each had been recorded rightly at once: a correction joins what it corrects. */
-function entriesOf(state: OrderState, paidOutAt: readonly number[]): readonly Entry[] {
-  const refunds = new Map<number, Entry>();
-  for (const step of refundSteps(state)) {
-    const original = refunds.get(step.corrects ?? step.freedBy ?? step.refundId);
-    const entry = original ?? { position: step.position, debtMinor: 0, receivedMinor: 0 };
-    if (isPayable(step)) entry.debtMinor -= step.refundMinor;
-    refunds.set(step.refundId, entry);
-  }
-  const late = latePayments(state, paidOutAt);
-  const lateMinor = sum(late.map(({ receivedMinor }) => receivedMinor));
-  const charge: Entry = {
-    position: state.order.position,
-    debtMinor: uncollectedAmount(state) - payableDifference(state) + lateMinor,
-    receivedMinor: receivedByProvider(state) - lateMinor,
+export function balanceOf(book: Book): Balance {
+  const { debtMinor, stop, standing, isReadable } = book;
+  const unverified = (stop && !allowsPayingByHand(stop)) || undefined;
+  const dueMinor = unverified ? 0 : Math.max(0, -debtMinor);
+  const byProviderMinor = isReadable ? Math.min(dueMinor, Math.max(0, heldByProvider(book))) : 0;
+  return {
+    owedBy: debtMinor === 0 ? "nobody" : debtMinor > 0 ? "buyer" : "shop",
+    amountMinor: Math.abs(debtMinor) || undefined,
+    stop,
+    unverified,
+    // Without a stop, a program may be paying the provider's part at this moment.
+    byHandMinor: (stop ? dueMinor : dueMinor - byProviderMinor) || undefined,
+    byProviderMinor: byProviderMinor || undefined,
+    pendingMinor: -total(standing.filter(({ state }) => state === "pending")) || undefined,
   };
-  const movements = movementsOf(state).map(({ position, amountMinor, insteadMinor = 0 }) => ({
-    position,
-    debtMinor: -amountMinor,
-    receivedMinor: 0,
-    insteadMinor,
-  }));
-  return [charge, ...late, ...new Set(refunds.values()), ...movements];
 }
 
-/** The part of a debt that the provider refunds: what the shop owes, as far as the provider holds money. */
-const providerRefundOf = (debtMinor: number, heldMinor: number): number =>
-  Math.min(Math.max(0, -debtMinor), heldMinor);
+export const needReasons = [
+  ...stops,
+  "shortfall",
+  "exceeds-payments",
+  "unconfirmed",
+  "transferring",
+] as const;
 
-/**
- * Works out the debt from the market's records alone. A refund first lowers what the buyer owes, and the provider pays
- * the rest as far as it holds money. The sequence matters, because a refund may have left before a later charge.
- */
-export function replayEntries(
-  states: States,
-): Readonly<Record<"debtMinor" | "heldMinor" | "refundsMinor", number>> {
-  const paidOutAt = states
-    .flatMap(movementsOf)
-    .flatMap(({ position, amountMinor }) => (amountMinor < 0 ? position : []))
-    .sort((a, b) => b - a);
-  let [debtMinor, heldMinor, refundsMinor] = [0, 0, 0];
-  for (const entry of states.flatMap((state) => entriesOf(state, paidOutAt)).sort(byOccurrence)) {
-    debtMinor += entry.debtMinor;
-    heldMinor += entry.receivedMinor;
-    const unmadeMinor = Math.min(entry.insteadMinor ?? 0, refundsMinor);
-    const refundMinor = providerRefundOf(debtMinor - unmadeMinor, heldMinor + unmadeMinor) - unmadeMinor;
-    debtMinor += refundMinor;
-    heldMinor -= refundMinor;
-    refundsMinor += refundMinor;
-  }
-  return { debtMinor, heldMinor, refundsMinor };
+export interface Need {
+  readonly reason: (typeof needReasons)[number];
+  readonly amountMinor: number;
 }
 
-/** A refund that was withdrawn counts, because it may have been paid before. */
-function mayProviderHaveRefunded(states: States): boolean {
-  const hasWithdrawn = states
-    .flatMap(refundSteps)
-    .some((step) => step.kind === "reversal" && isPayable(step));
-  return usesProvider(states) && (hasWithdrawn || replayEntries(states).refundsMinor > 0);
+/** Why the purchase is listed as unsettled. Undefined if nothing is stopped, owed or pending. */
+export function needOf({
+  stop,
+  owedBy,
+  amountMinor = 0,
+  byHandMinor,
+  pendingMinor,
+}: Balance): Need | undefined {
+  if (stop !== undefined) return { reason: stop, amountMinor };
+  if (byHandMinor !== undefined) return { reason: "exceeds-payments", amountMinor: byHandMinor };
+  if (owedBy !== "nobody") return { reason: owedBy === "buyer" ? "shortfall" : "unconfirmed", amountMinor };
+  return pendingMinor === undefined ? undefined : { reason: "transferring", amountMinor: pendingMinor };
 }
-
-const digestsOf = (states: States): readonly number[] =>
-  states.flatMap((state) => currentDigest(state) ?? []);
-
-/** The balance while no payout program has compared the present figures with the provider's. */
-function recordedBalance({ states, blockedPayments = [] }: PurchaseOrders): Balance {
-  const [{ debtMinor, refundsMinor }, named] = [replayEntries(states), digestsOf(states)];
-  const refundedEarlier = statesBeforeStatements(states)
-    .filter(mayProviderHaveRefunded)
-    .flatMap(digestsOf)
-    .filter((digest) => !blockedPayments.includes(digest));
-  // The refunds of a payment that a correction has removed may have reached the buyer or a stranger.
-  if (refundedEarlier.some((digest) => !named.includes(digest))) return unknown;
-  const unconfirmed: Balance = { ...unknown, providerRefundsMinor: refundsMinor };
-  if (hasUnstatedPayment(states)) return refundsMinor > 0 && debtMinor >= 0 ? unconfirmed : unknown;
-  if (refundedEarlier.length === 0 && !mayProviderHaveRefunded(states)) return balanceWith(debtMinor);
-  return debtMinor === 0 ? unconfirmed : { ...balanceWith(debtMinor), providerRefundsMinor: refundsMinor };
-}
-
-const outcomesOf = (states: States) => states.flatMap((state) => eventsOfKind(state, "payout-recorded"));
-
-/** The position at which a program or staff last said that nothing was open, or 0 if none has. */
-const lastConfirmation = (states: States): number =>
-  Math.max(0, ...outcomesOf(states).map((each) => (each.outcome === "settled" ? each.position : 0)));
-
-/** The ids of the order's refunds that were first granted after `position`, and of their replacements. */
-function refundsGrantedAfter(state: OrderState, position: number): ReadonlySet<number> {
-  const ids = new Set<number>();
-  for (const { kind, refundId, corrects, position: at } of refundSteps(state))
-    if (kind !== "reversal" && (corrects === undefined ? at > position : ids.has(corrects)))
-      ids.add(refundId);
-  return ids;
-}
-
-/**
- * Whether the confirmation at `position` is in doubt because a refund has since been marked as paid elsewhere. A later
- * refund for which the provider had no money left casts no doubt, because only staff could pay it.
- */
-function isDoubtedByMark(states: States, position: number): boolean {
-  const marks = states.flatMap((state) => {
-    const later = refundsGrantedAfter(state, position);
-    return eventsOfKind(state, "refund-corrected")
-      .filter((each) => each.position > position)
-      .filter(({ withdrawn, replacement }) => withdrawn?.paidElsewhere === false && replacement.paidElsewhere)
-      .map((each) => ({ at: each.position, wasConfirmed: !later.has(each.refundId) }));
-  });
-  if (marks.length === 0) return false;
-  const afterMarks = statesBefore(states, Math.max(...marks.map(({ at }) => at)) + 1);
-  return marks.some(({ wasConfirmed }) => wasConfirmed) || replayEntries(afterMarks).heldMinor > 0;
-}
-
-/**
- * What the provider had refunded when a program or staff last said that nothing was open. It is undefined if that is in
- * doubt now: a transfer has failed, a refund has turned out to be paid elsewhere, or a payment's id was replaced.
- */
-export function providerRefundedAmount(states: States): number | undefined {
-  const position = lastConfirmation(states);
-  if (position === 0) return 0;
-  const [compared, named] = [statesWithPaymentsBefore(states, position), digestsOf(states)];
-  const hasFailed = outcomesOf(states).some(
-    (each) => each.position > position && (each.outcome === "failed" || each.cause === "late-failure"),
-  );
-  const isPaidOtherwise = isDoubtedByMark(states, position);
-  if (hasFailed || isPaidOtherwise || digestsOf(compared).some((digest) => !named.includes(digest)))
-    return undefined;
-  // A program sets a late refund off against a new charge, which the replay then shows as a debt.
-  const { refundsMinor, debtMinor } = replayEntries(compared);
-  return Math.max(0, refundsMinor - Math.max(0, debtMinor));
-}
-
-/**
- * Whether the provider may have made a refund that is no longer due: since the last confirmation, a correction has
- * withdrawn a card refund, turned it into cash, or set it off. Only a look at the provider can tell.
- */
-export function mayHaveRefundedMore(states: States, { providerRefundsMinor }: Balance): boolean {
-  const confirmedAt = lastConfirmation(states);
-  if (confirmedAt === 0 && providerRefundsMinor !== undefined) return true;
-  const { refundsMinor } = replayEntries(states);
-  return states
-    .flatMap((state) => [
-      ...refundSteps(state).filter(({ kind }) => kind === "reversal"),
-      ...eventsOfKind(state, "payment-changed"),
-    ])
-    .filter(({ position }) => position > confirmedAt)
-    .map(({ position }) => statesWithPaymentsBefore(states, position))
-    .some((earlier) => digestsOf(earlier).length > 0 && replayEntries(earlier).refundsMinor > refundsMinor);
-}
-
-/** The debt that a payout program found, if it could tell. */
-function reportedDebt({ outcome, amountMinor }: Outcome): number | undefined {
-  if (outcome === "settled") return 0;
-  if (outcome === "unknown" || amountMinor === 0) return undefined;
-  return outcome === "shortfall" ? amountMinor : -amountMinor;
-}
-
-/** `isShared` says whether an order of another purchase names one of this purchase's payments. */
-export function balanceOf(purchase: PurchaseOrders, isShared: boolean): Balance {
-  const { states, missingOrders } = purchase;
-  if (states[0]?.order.side === "sell") return nobody;
-  const [settlement, payout] = [lastSettlementByHand(states), latestOutcome(states)];
-  if (settlement !== undefined)
-    return settlement.position > lastMoneyChange(states) && payout?.reason !== "late-failure"
-      ? nobody
-      : unknown;
-  const isInDoubt = (state: OrderState): boolean =>
-    droppedSharerOf(state) !== undefined || owedAmount(state) > 0;
-  if (isShared || missingOrders.length > 0 || states.some(isInDoubt)) return unknown;
-  if (payout === undefined) return recordedBalance(purchase);
-
-  const compared = statesBefore(states, payout.position);
-  // A purchase that was not paid through the provider has no payment for a program to find.
-  if (payout.reason === "no-payment" && !(usesProvider(compared) && usesProvider(states)))
-    return recordedBalance(purchase);
-  const debtMinor = reportedDebt(payout);
-  if (debtMinor === undefined) return unknown;
-  const isExplained = debtMinor === replayEntries(compared).debtMinor;
-  // What the provider lacks for an unstated payment may have been paid in another way.
-  if (payout.current)
-    return debtMinor > 0 && !isExplained && hasUnstatedPayment(states) ? unknown : balanceWith(debtMinor);
-  // If the program found what the records do not explain, such as a failed transfer, only its next outcome can tell.
-  return isExplained ? recordedBalance(purchase) : unknown;
-}
-
-/** Whether the debts are known, at least once the provider has made its refunds. */
-export const isDebtKnown = (states: States, { owedBy, providerRefundsMinor }: Balance): boolean =>
-  owedBy !== "unknown" || (providerRefundsMinor !== undefined && !hasUnstatedPayment(states));
 
 /**
  * Spreads the buyer's debt over the orders that are not recorded as fully paid, newest first, because refunds are set
  * off against the oldest charge. The map omits orders with nothing unpaid. Any rest of the debt was refunded in excess.
  */
 export function unpaidByOrder(
-  { states }: PurchaseOrders,
-  balance: Balance,
+  states: readonly OrderState[],
+  { owedBy, amountMinor = 0, unverified }: Balance,
 ): ReadonlyMap<OrderNumber, number | "unknown"> {
-  const open = states.filter((state) => uncollectedAmount(state) > 0);
-  if (!isDebtKnown(states, balance)) return new Map(open.map(({ order }) => [order.number, "unknown"]));
-  const unpaid = new Map<OrderNumber, number>();
-  let restMinor = balance.owedBy === "buyer" ? (balance.amountMinor ?? 0) : 0;
-  for (const state of open.toReversed()) {
-    const amountMinor = Math.min(restMinor, uncollectedAmount(state));
-    if (amountMinor > 0) unpaid.set(state.order.number, amountMinor);
-    restMinor -= amountMinor;
+  const unpaid = new Map<OrderNumber, number | "unknown">();
+  let restMinor = owedBy === "buyer" ? amountMinor : 0;
+  for (const state of states.toReversed()) {
+    const shareMinor = Math.min(restMinor, uncollectedAmount(state));
+    if (unverified && uncollectedAmount(state) > 0) unpaid.set(state.order.number, "unknown");
+    else if (shareMinor > 0) unpaid.set(state.order.number, shareMinor);
+    restMinor -= Math.max(0, shareMinor);
   }
   return unpaid;
 }

@@ -1,9 +1,8 @@
 /** How an order was paid: what it was placed with, unless staff have said otherwise since. */
 import { hash128 } from "../../lib/hash128.ts";
-import type { OrderNumber } from "../../lib/units.ts";
-import { eventsOfKind, type PaymentWay } from "../tables/order-events.ts";
+import type { BookChange } from "../tables/book-change.ts";
+import { eventsOfKind, type OrderEvent, type PaymentWay } from "../tables/order-events.ts";
 import type { OrderHistory } from "../tables/rows.ts";
-import { sum } from "./allocation/line-shares.ts";
 import { grandTotal } from "./order-amounts.ts";
 
 const encoder = new TextEncoder();
@@ -30,20 +29,32 @@ export function currentDigest(history: OrderHistory, before?: number): number | 
     : referenceDigest(reference);
 }
 
-/** Whether the order has named its present payment without a break since before `position`. */
-export const namesPaymentSince = (history: OrderHistory, position: number): boolean =>
-  history.order.position < position &&
-  eventsOfKind(history, "payment-changed").every(
-    (event) => event.position < position || event.digest === currentDigest(history, position),
-  );
+type BookEvent = Extract<
+  OrderEvent,
+  { readonly kind: "payment-changed" | "book-changed" | "book-copied" }
+> & {
+  readonly book: BookChange;
+};
 
-/** Whether staff have ever named this payment as the order's, even if they have named another since. */
-export const wasCorrectedTo = (history: OrderHistory, reference: string): boolean =>
-  eventsOfKind(history, "payment-changed").some(({ digest }) => digest === referenceDigest(reference));
+export const bookEventsOf = ({ events = [] }: OrderHistory): readonly BookEvent[] =>
+  events.filter((event): event is BookEvent => "book" in event);
 
-/** Nobody can correct a dropped order, so it shares the payment until staff say again how this order was paid. */
-export const droppedSharerOf = (history: OrderHistory): OrderNumber | undefined =>
-  lastStatement(history)?.droppedSharer;
+/** The provider's ids that these orders have, unless they are erased. */
+export function referencesByDigest(orders: readonly OrderHistory[]): ReadonlyMap<number, string> {
+  const texts = orders.flatMap((history) => [
+    history.order.reference,
+    ...eventsOfKind(history, "payment-changed").map(({ texts }) => texts.reference),
+    ...bookEventsOf(history).flatMap(({ texts }) => texts.references ?? []),
+  ]);
+  return new Map(texts.filter((text) => text !== undefined).map((text) => [referenceDigest(text), text]));
+}
+
+/** Whether staff have ever recorded this payment on the order, even if they have taken it back since. */
+export function wasCorrectedTo(history: OrderHistory, reference: string): boolean {
+  const rows = bookEventsOf(history).flatMap(({ book }) => book.movements ?? []);
+  const named = referenceDigest(reference);
+  return [...eventsOfKind(history, "payment-changed"), ...rows].some(({ digest }) => digest === named);
+}
 
 /** Erasures under rules before version 13 left no trace, and do not count. */
 export const isErased = (history: OrderHistory): boolean =>
@@ -80,32 +91,3 @@ export const paymentAmount = (history: OrderHistory): number =>
 /** The part of the charge that staff have recorded as not paid. Refunds may have been set off against it. */
 export const uncollectedAmount = (history: OrderHistory): number =>
   chargedAmount(history) - (statedWay(history) === "unpaid" ? 0 : paymentAmount(history));
-
-/** The movements that were recorded by themselves. A change of method is left out, because it moves no money. */
-export const movementsOf = (history: OrderHistory) =>
-  eventsOfKind(history, "money-moved").filter(({ formerMethod }) => formerMethod === undefined);
-
-/** 1 if a movement is booked among the money that came in, and -1 otherwise. A correction counts with what it takes back. */
-export const bookedSign = (
-  movement: Readonly<{ amountMinor: number; correction?: boolean | undefined }>,
-): number => Math.sign(movement.correction ? -movement.amountMinor : movement.amountMinor);
-
-export const movedAmount = (orders: readonly OrderHistory[]): number =>
-  sum(orders.flatMap(movementsOf).map(({ amountMinor }) => amountMinor));
-
-/** What the order's payment and its movements have brought in outside the provider. It is negative if more went out. */
-export const receivedElsewhere = (history: OrderHistory): number =>
-  (statedWay(history) === "elsewhere" ? paymentAmount(history) : 0) + movedAmount([history]);
-
-/**
- * The payment that replies show if movements are paying an order without a payment at the provider. Programs from before
- * movements would otherwise ask the buyer for that money again.
- */
-export const paymentByMovements = (history: OrderHistory) =>
-  movedAmount([history]) > 0 && uncollectedAmount(history) > 0 && statedWay(history) !== "provider"
-    ? ({ paid: "elsewhere", amountMinor: receivedElsewhere(history) } as const)
-    : undefined;
-
-/** An order's `paid` and `paidMinor`. */
-export const shownPayment = (history: OrderHistory) =>
-  paymentByMovements(history) ?? { paid: statedWay(history), amountMinor: statedAmount(history) };

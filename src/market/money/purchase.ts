@@ -1,12 +1,9 @@
-/**
- * A *purchase* is an order with all its exchanges. Its outcomes are recorded on each of its orders, so one order's
- * history tells whether its refunds are confirmed.
- */
+/** A *purchase* is an order with all its exchanges. It has one book of money (book.ts). */
 import type { OrderNumber } from "../../lib/units.ts";
-import { eventsOfKind } from "../tables/order-events.ts";
+import type { OrderEvent } from "../tables/order-events.ts";
 import type { OrderState } from "../tables/rows.ts";
 import { refundSteps } from "./order-amounts.ts";
-import { currentReference, movementsOf, uncollectedAmount } from "./order-payment.ts";
+import { uncollectedAmount } from "./order-payment.ts";
 import { withAllocations } from "./refund-breakdown.ts";
 
 export const purchaseOrdersMax = 200;
@@ -25,17 +22,11 @@ export const parentOf = (states: readonly OrderState[], { order }: OrderState): 
 export const numbersOf = (states: readonly OrderState[]): readonly OrderNumber[] =>
   states.map(({ order }) => order.number);
 
-export const referencesOf = (states: readonly OrderState[]): readonly string[] => [
-  ...new Set(states.flatMap((state) => currentReference(state) ?? [])),
-];
-
 export interface PurchaseOrders {
   /** Oldest first. */
   readonly states: readonly OrderState[];
   /** Orders that a restore has dropped, or that exceed the limit. */
   readonly missingOrders: readonly OrderNumber[];
-  /** Digests of former payments from which no program can have paid this purchase's refunds, because they were shared. */
-  readonly blockedPayments?: readonly number[];
 }
 
 /** Follows the exchanges of an order in both directions. It yields each number, and is given that order. */
@@ -76,99 +67,30 @@ export function gatherPurchase(
   return step.value;
 }
 
-/** The purchase's orders as they were just before a position. */
-export function statesBefore(states: readonly OrderState[], position: number): readonly OrderState[] {
-  const isEarlier = (row: { readonly position: number }): boolean => row.position < position;
-  return states
-    .filter(({ order }) => isEarlier(order))
-    .map(({ order, cancellation, returns = [], events = [] }) => ({
-      order,
-      cancellation: cancellation && isEarlier(cancellation) ? cancellation : undefined,
-      returns: returns.filter(isEarlier),
-      events: events.filter(isEarlier),
-    }));
-}
-
-/** Like `statesBefore`, but keeps later erasures, whose events alone say that an order had a payment's id. */
-export const statesWithPaymentsBefore = (
-  states: readonly OrderState[],
-  position: number,
-): readonly OrderState[] =>
-  states.flatMap((state) =>
-    statesBefore([state], position).map((earlier) => ({
-      ...earlier,
-      events:
-        state.events?.filter((event) => event.position < position || event.kind === "payment-erased") ?? [],
-    })),
-  );
-
-/** The purchase's orders as they were before each statement about a payment, oldest first. */
-export function statesBeforeStatements(states: readonly OrderState[]): readonly (readonly OrderState[])[] {
-  const statements = states.flatMap((state) => eventsOfKind(state, "payment-changed"));
-  return [...new Set(statements.map(({ position }) => position))]
-    .sort((a, b) => a - b)
-    .map((position) => statesBefore(states, position));
-}
-
-/** The references that corrections have removed. */
-export function formerReferencesOf(states: readonly OrderState[]): readonly string[] {
-  const current = referencesOf(states);
-  return referencesOf(statesBeforeStatements(states).flat()).filter((id) => !current.includes(id));
-}
-
-const newest = <Row extends { readonly position: number }>(rows: readonly Row[]): Row | undefined =>
-  rows.toSorted((a, b) => a.position - b.position).at(-1);
-
-/** The position of the last refund, exchange, movement or correction, or 0 if there is none. */
-export const lastMoneyChange = (states: readonly OrderState[]): number =>
-  newest(
-    states.flatMap((state) => [
-      ...refundSteps(state),
-      ...eventsOfKind(state, "payment-changed"),
-      ...movementsOf(state),
-    ]),
-  )?.position ?? 0;
-
-export const lastSettlementByHand = (states: readonly OrderState[]) =>
-  newest(states.flatMap((state) => eventsOfKind(state, "purchase-settled")));
-
-/** A program's last outcome, or the last settlement by hand if that is newer. It is `current` until money changes. */
-export function latestOutcome(states: readonly OrderState[]) {
-  const recorded = states.flatMap((state) => eventsOfKind(state, "payout-recorded"));
-  const last = newest([...recorded, ...states.flatMap((state) => eventsOfKind(state, "purchase-settled"))]);
-  if (last === undefined) return undefined;
-  const { at, position, failedMinor } = last;
-  const byHand = last.kind === "purchase-settled";
-  const {
-    outcome,
-    cause: reason,
-    amountMinor,
-  } = byHand ? ({ outcome: "settled", cause: undefined, amountMinor: 0 } as const) : last;
-  return {
-    outcome,
-    reason,
-    amountMinor,
-    failedMinor,
-    transferKey: recorded.find((event) => event.position === position && event.texts)?.texts?.transferKey,
-    at,
-    position,
-    byHand,
-    current: position > lastMoneyChange(states),
-  };
-}
-
-/** Grows with each change of the purchase's money, and with each outcome. */
-export const purchaseVersion = (states: readonly OrderState[]): number =>
-  Math.max(states[0]?.order.position ?? 0, lastMoneyChange(states), latestOutcome(states)?.position ?? 0);
-
 /** What reversed refunds have left unpaid. */
 export const owedAmount = (state: OrderState): number =>
   withAllocations(state.order, refundSteps(state)).at(-1)?.allocation.owedMinor ?? 0;
 
-/** Whether the order's own history leaves money open. Every purchase that needs staff has such an order. */
-export function isUnsettled(state: OrderState): boolean {
-  if (state.order.side !== "buy") return false;
-  const last = latestOutcome([state]);
-  if (last === undefined) return lastMoneyChange([state]) > 0 || uncollectedAmount(state) > 0;
-  return !last.current || last.outcome !== "settled" || owedAmount(state) > 0 || uncollectedAmount(state) > 0;
+/** The kinds of events that stores index as changes of money, beside refunds. */
+export const moneyEventKinds: readonly OrderEvent["kind"][] = [
+  "payment-changed",
+  "book-changed",
+  "book-copied",
+  "money-moved",
+  "payout-recorded",
+];
+
+/** Grows with each change of the purchase's charge or book. An older release's correction of a method did not count. */
+export function purchaseVersion(states: readonly OrderState[]): number {
+  const counts = (event: OrderEvent): boolean =>
+    (moneyEventKinds.includes(event.kind) || event.kind === "purchase-settled") && !("formerMethod" in event);
+  const changes = states.flatMap((state) => [...refundSteps(state), ...(state.events?.filter(counts) ?? [])]);
+  return changes.reduce((most, { position }) => Math.max(most, position), states[0]?.order.position ?? 0);
 }
+
+/** Whether the order is more than a sale that was paid at once. Unless a payment is shared, every unsettled purchase has such an order. */
+export const hasMoneyChanges = (state: OrderState): boolean =>
+  state.order.side === "buy" &&
+  (refundSteps(state).length > 0 ||
+    uncollectedAmount(state) > 0 ||
+    state.events?.some(({ kind }) => moneyEventKinds.includes(kind)) === true);

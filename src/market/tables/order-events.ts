@@ -22,6 +22,7 @@ import { locationName } from "../items/item-stock.ts";
 import { existingItemId, lineIndex, orderFields, personalText, quantity } from "../values/field-codecs.ts";
 import { metadata } from "../values/metadata.ts";
 import { requestLimits } from "../values/request-limits.ts";
+import { bookChange, bookedMethods, movementMethods } from "./book-change.ts";
 import { allocation, paidElsewhereField } from "./refund-allocation.ts";
 
 /** The units that an order event commits (sets aside for shipping) or uncommits. */
@@ -60,6 +61,8 @@ const personalEventFields = record("an event's texts", {
   metadata: optional(2, metadata),
   /** It contains a payment's id. */
   transferKey: transferKeyField,
+  /** The provider's ids whose digests the event's movements have. */
+  references: optional(16, list(personalText("a reference"), 1)),
 });
 
 const orderNumberField = varint<OrderNumber>();
@@ -90,11 +93,7 @@ const allocatedRefund = record("an allocated refund", {
 export const paymentWays = ["provider", "elsewhere", "unpaid"] as const;
 export type PaymentWay = (typeof paymentWays)[number];
 
-/** How money can move outside the payment provider. The cash book has `unspecified` if the request did not say. */
-export const movementMethods = ["cash", "bank", "chargeback"] as const;
-export const bookedMethods = [...movementMethods, "unspecified"] as const;
-
-/** A movement that no payment or refund includes. Its reference is the actor's. */
+/** A movement of release 2.0 that no payment or refund includes. Its reference is the actor's. */
 export const movementFields = {
   /** Positive if the shop got the money, and negative if the buyer did. */
   amountMinor: signed(1),
@@ -108,7 +107,7 @@ export const movementFields = {
   method: optional(32, choice(movementMethods)),
 };
 
-/** docs/build/payouts.md explains the outcomes and their reasons. */
+/** What the payout programs of release 2.0 and earlier ones reported. */
 export const payoutOutcomes = ["settled", "failed", "refused", "shortfall", "unknown"] as const;
 export const payoutReasons = [
   "exceeds-payments",
@@ -180,6 +179,8 @@ export const eventFields = {
     /** Set if the replacement was allocated anew, even with the same amount and part. */
     reallocate: optional(8, constant(true)),
     afterCancellation: afterCancellationFlag,
+    /** Set from rules version 17: money that was paid elsewhere is taken back under its own method. */
+    keepsMethod: optional(256, constant(true)),
   },
   /** Recorded with a cancellation, unless that simply refunds the whole payment through the provider. */
   cancelled: { order: orderNumberField, paidElsewhere: flag(1), allocation },
@@ -195,6 +196,8 @@ export const eventFields = {
     droppedSharer: optional(4, orderNumberField),
     /** All that was paid for the order. Only the event of the request that stated it has it. */
     amountMinor: optional(8, varint()),
+    /** Every statement has it from rules version 17. */
+    book: optional(16, bookChange),
   },
   /** `digest` stands for the reference with which the order was placed. */
   erased: { order: orderNumberField, digest: optional(1, varint()) },
@@ -207,6 +210,7 @@ export const eventFields = {
   },
   settled: { order: orderNumberField, failedMinor: varint() },
   moved: { order: orderNumberField, ...movementFields },
+  booked: { order: orderNumberField, texts: personalEventFields, book: bookChange },
 };
 
 const positionAndTime = { position: varint<Position>(), at: varint() };
@@ -225,6 +229,8 @@ const orderEvent = union("an order's event", ({ kind }) => kind, [
   member("kind", "payout-recorded", 74, { ...eventFields.payout, ...positionAndTime }),
   member("kind", "purchase-settled", 75, { ...eventFields.settled, ...positionAndTime }),
   member("kind", "money-moved", 77, { ...eventFields.moved, ...positionAndTime }),
+  member("kind", "book-changed", 80, { ...eventFields.booked, ...positionAndTime }),
+  member("kind", "book-copied", 81, { ...eventFields.booked, ...positionAndTime }),
 ]);
 export type OrderEvent = CodecValue<typeof orderEvent>;
 export const orderEvents = list(orderEvent, 1);

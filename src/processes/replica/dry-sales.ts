@@ -17,8 +17,8 @@ import type { Store } from "../../storage/store/port.ts";
 const readAttemptsMax = 3;
 
 interface OrderRead {
-  readonly number: OrderNumber;
-  /** The position at which the read began, plus the commands since then that have left the order alone. */
+  readonly numbers: readonly OrderNumber[];
+  /** The position at which the read began, plus the commands since then that have left the orders alone. */
   validAt: number;
 }
 
@@ -37,30 +37,40 @@ export class DrySales {
     if (this.#reads.size === 0) return;
     for (const command of commands) {
       const { orders } = schema.kindOf(command).loads(command);
-      for (const read of this.#reads) if (!orders?.includes(read.number)) read.validAt++;
+      for (const read of this.#reads)
+        if (!orders?.some((number) => read.numbers.includes(number))) read.validAt++;
     }
   }
 
   async answer(command: SaleCommand): Promise<Page> {
     const market = this.#market;
-    if (command.kind === "place" || !hasOrder(market, command.order)) return this.#decide(command);
+    const numbers = (schema.kindOf(command).loads(command).orders ?? []).filter((number) =>
+      hasOrder(market, number),
+    );
+    if (numbers.length === 0) return this.#decide(command, []);
     for (let attempt = 0; attempt < readAttemptsMax; attempt++) {
-      const read: OrderRead = { number: command.order, validAt: market.position };
+      const read: OrderRead = { numbers, validAt: market.position };
       this.#reads.add(read);
-      let state: OrderState | undefined;
+      let states: readonly (OrderState | undefined)[];
       try {
-        state = await this.#store.order(read.number);
+        states = await Promise.all(numbers.map((number) => this.#store.order(number)));
       } finally {
         this.#reads.delete(read);
       }
-      if (state !== undefined && read.validAt === market.position)
-        return this.#decide(command, { order: state.order, ...changesAsOf(state, market.position) });
+      if (states.every((state) => state !== undefined) && read.validAt === market.position)
+        return this.#decide(
+          command,
+          states.map((state) => ({ order: state.order, ...changesAsOf(state, market.position) })),
+        );
     }
     throw new OperatingFailure("unavailable", "The order kept changing during the dry run.");
   }
 
-  #decide(command: SaleCommand, state?: OrderState): Page {
-    const stored = { ...noStoredRows, order: () => state };
+  #decide(command: SaleCommand, states: readonly OrderState[]): Page {
+    const stored = {
+      ...noStoredRows,
+      order: (number: OrderNumber) => states.find(({ order }) => order.number === number),
+    };
     return encodeRow(decideDrySale(this.#market, command, stored), drySaleRow.write);
   }
 }

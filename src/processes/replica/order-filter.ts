@@ -32,6 +32,7 @@ export function buildOrderFilter(
     ...(q !== undefined && { search: { text: normalizeForSearch(q), items: itemsMatching(market, q) } }),
     ...(owed && { owed }),
     ...(query.isPayment && { isPayment: true }),
+    ...(query.digest !== undefined && { digest: query.digest }),
     ...(query.unsettled && { unsettled: true }),
     ...(query.mayNeedStaff && { mayNeedStaff: true }),
     ...(fulfillment && { fulfillment }),

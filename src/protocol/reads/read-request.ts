@@ -129,7 +129,9 @@ type OrdersQuery = ValueOf<typeof originalOrdersQuery> & {
   readonly owed?: true;
   /** With `reference`: selects only the orders whose current reference it is, or was until an erasure. */
   readonly isPayment?: true;
-  /** Selects the orders for which `isUnsettled` holds. */
+  /** With `isPayment`, in place of an erased `reference`. It needs rules version 17. */
+  readonly digest?: number;
+  /** Selects the orders for which `hasMoneyChanges` holds. */
   readonly unsettled?: true;
   /** See `OrderFilter`. It needs rules version 16. */
   readonly mayNeedStaff?: true;
@@ -164,6 +166,7 @@ const orderListEncodings = [
     isPayment: optional(16, constant(true)),
     unsettled: optional(32, constant(true)),
     mayNeedStaff: optional(64, constant(true)),
+    digest: optional(128, varint()),
     withinMs,
     ...orderFilterFields,
   }),

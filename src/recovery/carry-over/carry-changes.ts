@@ -67,7 +67,8 @@ function mayBeDuplicate(later: LaterChange, restoredOrder: OrderState): boolean 
     row,
     source: originalOrder,
   } = later;
-  if (!["order-refunded", "money-moved", "units-returned", "order-fulfilled"].includes(kind)) return false;
+  if (!["order-refunded", "money-moved", "book-changed", "units-returned", "order-fulfilled"].includes(kind))
+    return false;
   const ofKind = ({ returns = [], events = [] }: OrderState) =>
     kind === "units-returned" ? returns : events.filter((event) => event.kind === kind);
   const beforeThisChange = ofKind(originalOrder).filter(({ position }) => position < row.position);

@@ -12,13 +12,9 @@ import { createRenderer, type Renderer } from "../../market/changes/renderer.ts"
 import type { AnyCommand } from "../../market/core/command.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
+import { receivedOutside } from "../../market/money/movements.ts";
 import { grandTotal, refundedTotal } from "../../market/money/order-amounts.ts";
-import {
-  currentDigest,
-  currentReference,
-  receivedElsewhere,
-  statedWay,
-} from "../../market/money/order-payment.ts";
+import { currentDigest, currentReference, statedWay } from "../../market/money/order-payment.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { openReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 import type { DroppedHistorySink } from "../carry-over/protecting-commands.ts";
@@ -43,7 +39,7 @@ function describeOrder(state: OrderState, definition: MarketDefinition): string 
     order.side === "sell" && "sold to the shop",
     order.details?.exchange && "an exchange",
     statedPaymentMethod === "unpaid" && "unpaid",
-    receivedElsewhere(state) !== 0 && `${money(receivedElsewhere(state))} paid outside the provider`,
+    receivedOutside(state) !== 0 && `${money(receivedOutside(state))} paid outside the provider`,
     cancellation && "cancelled",
     refunded > 0 && `refunds of ${money(refunded)}`,
   ];

@@ -9,25 +9,18 @@
  * reviews all old refunds once, in the background (list-reader.ts).
  */
 import type Database from "better-sqlite3";
-import { needsStaff, purchaseForApi } from "../../app/purchase-needs.ts";
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { currentDigest, referenceDigest } from "../../market/money/order-payment.ts";
-import {
-  formerReferencesOf,
-  gatherPurchase,
-  isUnsettled,
-  numbersOf,
-  referencesOf,
-} from "../../market/money/purchase.ts";
+import { balanceOf, needOf } from "../../market/money/balance.ts";
+import { bookOf } from "../../market/money/book.ts";
+import { gatherPurchase, hasMoneyChanges } from "../../market/money/purchase.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
+import { uniteDescending } from "./indexes/payment-index.ts";
 import { sharedPaymentFinder } from "./indexes/shared-payments.ts";
 import { noStateFailure } from "./read-failures.ts";
 import { readState, readUnfinishedCopyHash } from "./tables/tables.ts";
 
 const ordersPerStep = 64;
-/** Once this many payments of dropped purchases are remembered, in about 20 MB, further purchases stay candidates. */
-const droppedPaymentsMax = 500_000;
 
 const changedOrdersSql = `${["cancellations", "returns", "order_events", "payment_events"]
   .map((table) => `SELECT position, number FROM ${table} WHERE (position, number) > (+$position, +$number)`)
@@ -38,20 +31,25 @@ interface OrderChange {
   readonly number: number;
 }
 
-/** `ofReference` and `withMoneyChange` list the order numbers between `after` and `before`, newest first. */
+/** Each lists the order numbers between `after` and `before`, newest first. */
+interface Finders {
+  ofReference(reference: string, after: number, before: number): Iterable<number>;
+  ofLaterDigest(digest: number, after: number, before: number): Iterable<number>;
+  withMoneyChange(after: number, before: number): Iterable<number>;
+}
+
 export function openPurchaseFinder(
   database: Database.Database,
   read: (number: number) => OrderState | undefined,
-  ofReference: (reference: string, after: number, before: number) => Iterable<number>,
-  withMoneyChange: (after: number, before: number) => Iterable<number>,
+  { ofReference, ofLaterDigest, withMoneyChange }: Finders,
 ) {
   const changesAfter = database.prepare<OrderChange, OrderChange>(changedOrdersSql);
   /** Order numbers, ascending. While `loadStep` is still collecting them, they descend. */
   const candidates: number[] = [];
   /** The first orders of the purchases that have shared a payment. */
   const sharing = new Set<number>();
-  /** A dropped order for each digest of its purchase's payments. */
-  const dropped = new Map<number, number>();
+  /** The orders that have named each shared payment. Once one of them is erased, only this leads from it to the others. */
+  const sharers = new Map<number, Set<number>>();
   let lastChange: OrderChange | undefined;
   let isLoaded = false;
 
@@ -65,19 +63,27 @@ export function openPurchaseFinder(
 
   function addPurchase(number: number): void {
     for (const state of gatherPurchase(number as OrderNumber, read).states)
-      if (isUnsettled(state) || sharing.has(state.order.number)) add(state.order.number);
+      if (hasMoneyChanges(state) || sharing.has(state.order.number)) add(state.order.number);
   }
 
-  const scanPayments = sharedPaymentFinder(database, read, ofReference, {
-    onShared(number) {
-      sharing.add(number);
-      add(number);
-    },
-    onNamed(digest) {
-      const number = dropped.get(digest);
-      if (number !== undefined) addPurchase(number);
-      dropped.delete(digest);
-    },
+  function ofPayment(
+    digest: number,
+    reference: string | undefined,
+    after: number,
+    before: number,
+  ): Iterable<number> {
+    if (reference !== undefined) return ofReference(reference, after, before);
+    const known = [...(sharers.get(digest) ?? [])].filter((number) => number > after && number < before);
+    return uniteDescending(
+      ofLaterDigest(digest, after, before),
+      known.sort((a, b) => b - a),
+    );
+  }
+
+  const scanPayments = sharedPaymentFinder(database, read, ofPayment, (digest, naming, first) => {
+    sharers.getOrInsertComputed(digest, () => new Set()).add(naming);
+    sharing.add(first);
+    addPurchase(first);
   });
 
   function loadStep(): void {
@@ -90,30 +96,13 @@ export function openPurchaseFinder(
     isLoaded = true;
   }
 
-  function findSharer(states: readonly OrderState[]): readonly number[] {
-    const own: readonly number[] = numbersOf(states);
-    for (const reference of referencesOf(states))
-      for (const number of ofReference(reference, -1, Number.MAX_SAFE_INTEGER)) {
-        const other = own.includes(number) ? undefined : read(number);
-        if (other?.order.side === "buy" && currentDigest(other) === referenceDigest(reference))
-          return [number];
-      }
-    return [];
-  }
-
+  /** A purchase that has ever shared a payment stays open, because the other one can change that at any time. */
   function isOpen(state: OrderState): boolean {
     const { number } = state.order;
-    if (!isUnsettled(state) && !sharing.has(number)) return false;
+    if (!hasMoneyChanges(state) && !sharing.has(number)) return false;
     const purchase = gatherPurchase(number, (each) => (each === number ? state : read(each)));
-    const sharers = findSharer(purchase.states);
-    // Whether former payments are blocked depends on other purchases, so both cases count.
-    const former = formerReferencesOf(purchase.states).map(referenceDigest);
-    const isNeeded = (blockedPayments: readonly number[]): boolean =>
-      needsStaff(purchaseForApi({ ...purchase, blockedPayments }, sharers, undefined));
-    if (isNeeded([]) || (former.length > 0 && isNeeded(former))) return true;
-    if (dropped.size >= droppedPaymentsMax) return true;
-    for (const reference of referencesOf(purchase.states)) dropped.set(referenceDigest(reference), number);
-    return false;
+    const isShared = purchase.states.some(({ order }) => sharing.has(order.number));
+    return needOf(balanceOf(bookOf({ ...purchase, isShared }))) !== undefined;
   }
 
   return {
@@ -130,6 +119,8 @@ export function openPurchaseFinder(
       }
       return changes.length < ordersPerStep;
     },
+    /** Call it only once `scanStep` has returned true. */
+    ofDigest: (digest: number, after: number, before: number) => ofPayment(digest, undefined, after, before),
     *between(after: number, before: number): Iterable<number> {
       const below = (bound: number): number => candidates[placeOf(bound) - 1] ?? after;
       for (let number = below(before); number > after; number = below(number)) yield number;

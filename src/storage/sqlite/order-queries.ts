@@ -6,6 +6,7 @@
 import type Database from "better-sqlite3";
 import { assert, present } from "../../lib/assert.ts";
 import type { OrderNumber } from "../../lib/units.ts";
+import { referenceDigest } from "../../market/money/order-payment.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { matchesFilter } from "../store/order-matches.ts";
 import { OrdersPageBuilder } from "../store/orders-page.ts";
@@ -77,7 +78,7 @@ export function prepareOrderQueries(
       "AND NOT EXISTS (SELECT 1 FROM skipped_orders WHERE first <= +$number AND next > +$number)",
   );
   const withReversal = negativeRefundFinder(database);
-  const { cancelled, ofLaterReference, withMoneyChange } = paymentFinder(database);
+  const { cancelled, ofLaterDigest, withMoneyChange } = paymentFinder(database);
   const finder = orderFinder(database);
   const { ofSearch, ofUsedItem } = searchFinder(database);
   const ofUse = usedItemFinder(database, ofUsedItem);
@@ -101,8 +102,11 @@ export function prepareOrderQueries(
   };
 
   const ofReference = (reference: string, after: number, before: number): Iterable<number> =>
-    uniteDescending(finder.ofReference(reference, after, before), ofLaterReference(reference, after, before));
-  const open = openPurchaseFinder(database, byNumber, ofReference, withMoneyChange);
+    uniteDescending(
+      finder.ofReference(reference, after, before),
+      ofLaterDigest(referenceDigest(reference), after, before),
+    );
+  const open = openPurchaseFinder(database, byNumber, { ofReference, ofLaterDigest, withMoneyChange });
 
   /** For each indexed condition of the filter, a descending list of the order numbers that may match it. */
   const conditionLists = ({
@@ -112,6 +116,7 @@ export function prepareOrderQueries(
     search,
     customer,
     reference,
+    digest,
     fulfillment,
     status,
     alsoCancelled = new Set(),
@@ -123,6 +128,7 @@ export function prepareOrderQueries(
   }: OrderFilter): DescendingList[] => {
     const found: DescendingList[] = [];
     if (reference !== undefined) found.push((before) => ofReference(reference, after, before));
+    if (digest !== undefined) found.push((before) => open.ofDigest(digest, after, before));
     if (customer !== undefined) found.push((before) => finder.ofCustomer(customer, after, before));
     // Use the search index only if the filter has no customer or reference. Those match so few orders that checking
     // each one is cheaper than scanning the index.
@@ -186,7 +192,7 @@ export function prepareOrderQueries(
     byFilter: database.transaction((filter) => {
       const page = new OrdersPageBuilder(filter);
       const untilMs = now() + pageTimeLimitMs;
-      while (filter.mayNeedStaff && !open.scanStep())
+      while ((filter.mayNeedStaff || filter.digest !== undefined) && !open.scanStep())
         if (now() >= untilMs) return page.partial(filter.before ?? Number.MAX_SAFE_INTEGER);
       let steps = 0;
       for (const { number, state } of candidates(filter)) {

@@ -347,6 +347,7 @@ export class SqliteStore implements Store {
       filter.fulfillment ||
       filter.owed ||
       filter.unsettled ||
+      filter.digest !== undefined ||
       ((filter.reference ?? filter.isPayment) !== undefined && this.#buffer.hasPaymentChanges) ||
       (filter.search !== undefined && this.#buffer.hasOrderEvents)
     ) {

@@ -68,7 +68,9 @@ export class WriteBuffer {
 
   get hasPaymentChanges(): boolean {
     return this.#groups.some(({ events }) =>
-      [...events.values()].some((all) => all.some(({ kind }) => kind === "payment-changed")),
+      [...events.values()].some((all) =>
+        all.some((event) => event.kind === "payment-changed" || "book" in event),
+      ),
     );
   }
 

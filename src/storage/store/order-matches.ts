@@ -5,8 +5,9 @@
 
 import { fulfillmentStateOf, unitsByLine } from "../../market/changes/order-units.ts";
 import { currentMetadata, currentTracking } from "../../market/changes/shown-order.ts";
-import { currentDigest, currentReference, referenceDigest } from "../../market/money/order-payment.ts";
-import { isUnsettled, owedAmount } from "../../market/money/purchase.ts";
+import { namedDigestsOf } from "../../market/money/movements.ts";
+import { bookEventsOf, currentReference, referenceDigest } from "../../market/money/order-payment.ts";
+import { hasMoneyChanges, owedAmount } from "../../market/money/purchase.ts";
 import { linePartsOf, type OrderLine } from "../../market/tables/order-line.ts";
 import type { OrderHistory, OrderRow, OrderState } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
@@ -40,7 +41,7 @@ export function matchesHistory(history: OrderState, filter: OrderFilter): boolea
   return (
     (fulfillment === undefined || (state !== undefined && fulfillment.includes(state))) &&
     (!owed || owedAmount(history) > 0) &&
-    (!filter.unsettled || filter.mayNeedStaff || isUnsettled(history)) &&
+    (!filter.unsettled || filter.mayNeedStaff || hasMoneyChanges(history)) &&
     (search === undefined || matchesSearch(history, search)) &&
     (uses === undefined || !shippingMissed || hasUnitsSoldWithoutShipping(history, uses))
   );
@@ -50,16 +51,17 @@ const referencesOf = (history: OrderHistory): readonly (string | undefined)[] =>
   currentReference(history),
   history.order.reference,
   history.order.details?.holdReference,
+  ...bookEventsOf(history).flatMap(({ texts }) => texts.references ?? []),
 ];
 
 /** Pass the whole history, also beyond `asOf`: an erasure there has already replaced the reference by its digest. */
-export function matchesReference(history: OrderHistory, { reference, isPayment }: OrderFilter): boolean {
-  if (reference === undefined) return !isPayment || currentDigest(history) !== undefined;
-  if (!isPayment) return referencesOf(history).includes(reference);
-  const current = currentReference(history);
-  return current === undefined
-    ? currentDigest(history) === referenceDigest(reference)
-    : current === reference;
+export function matchesReference(
+  history: OrderHistory,
+  { reference, isPayment, digest }: OrderFilter,
+): boolean {
+  if (!isPayment) return reference === undefined || referencesOf(history).includes(reference);
+  const sought = reference === undefined ? digest : referenceDigest(reference);
+  return namedDigestsOf(history).some((named) => named === (sought ?? named));
 }
 
 function matchesSearch(history: OrderHistory, { text, items }: NonNullable<OrderFilter["search"]>): boolean {

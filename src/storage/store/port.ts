@@ -103,7 +103,7 @@ export interface OrderFilter {
   readonly shippingMissed?: true;
   /** Selects the orders of this customer, in any spelling (market/values/customer-key.ts). */
   readonly customer?: string;
-  /** Selects the orders with this reference, as their current or original one, or as that of their hold. */
+  /** Selects the orders with this reference, as their current or original one, or as that of their hold or of a further payment. */
   readonly reference?: string;
   /**
    * Selects the orders that contain one of `items`, or that match `text`, a result of `normalizeForSearch`. The text
@@ -115,9 +115,11 @@ export interface OrderFilter {
   readonly fulfillment?: readonly FulfillmentState[];
   /** Selects the orders in which a reversed refund has left a debt. */
   readonly owed?: true;
-  /** Selects the orders that have a current reference, or had one until an erasure. It must be `reference`, if given. */
+  /** Selects the orders that name a payment, even if its id is erased. It must be `reference`, if given. */
   readonly isPayment?: true;
-  /** Selects the orders for which `isUnsettled` holds. */
+  /** With `isPayment`, in place of an erased `reference`: its digest. */
+  readonly digest?: number;
+  /** Selects the orders for which `hasMoneyChanges` holds. */
   readonly unsettled?: true;
   /**
    * With `unsettled`: may omit the purchases that need no staff. It adds the first order of each other purchase that

@@ -90,6 +90,15 @@ export class TableReads {
     return new TableReads(services, at, http);
   }
 
+  /** The position after which the market's last restore resumed. */
+  get restoredAt(): number | undefined {
+    return this.#services.restorations.at(-1)?.resumedAfter;
+  }
+
+  get rulesVersion(): number {
+    return this.#services.replicas.rules?.version ?? 0;
+  }
+
   /** Returns a reader for the tables as of a later position, which a replica has already reached. */
   movedTo(position: Position): TableReads {
     return new TableReads(this.#services, position, this.#http);

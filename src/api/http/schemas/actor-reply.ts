@@ -1,5 +1,5 @@
 /** The schemas that say who made a change, and how its money moved. */
-import { movementMethods } from "../../../market/tables/order-events.ts";
+import { movementMethods } from "../../../market/tables/book-change.ts";
 import { describe } from "./reader.ts";
 import { integer, namedSchema, reply, string, stringEnum } from "./replies.ts";
 

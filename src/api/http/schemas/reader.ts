@@ -216,7 +216,7 @@ export function list<T>(what: string, member: Reader<T>, max: number, min = 1): 
   return field({ type: "array", minItems: min, maxItems: max, items: member }, (value) => {
     if (!Array.isArray(value) || value.length < min || value.length > max) {
       const got = Array.isArray(value) ? `${value.length} ${what}` : describeValue(value);
-      return invalid(`must be a list of 1 to ${max.toLocaleString("en-US")} ${what}; got ${got}`);
+      return invalid(`must be a list of ${min} to ${max.toLocaleString("en-US")} ${what}; got ${got}`);
     }
     const members: T[] = [];
     for (const given of value) {

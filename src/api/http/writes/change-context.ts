@@ -26,7 +26,7 @@ export interface RefusalView<R> {
    * Computes the values of the extra fields that `facts` declares for the HTTP error. By default they are copied from
    * the refusal.
    */
-  values?(refusal: R): Readonly<Record<string, ErrorFields[string] | undefined>>;
+  values?(refusal: R, context: ViewContext): Readonly<Record<string, ErrorFields[string] | undefined>>;
   /** Returns header names and values, alternating in a flat list. */
   headers?(refusal: R): readonly string[];
   /** Set if the refusal is permanent, and its message advises no second attempt, which would need a new key. */

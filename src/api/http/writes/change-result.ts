@@ -71,7 +71,7 @@ function getRefusalView({ views }: ViewContext, { reason }: Refusal): RefusalVie
 export function refusalToProblem(context: ViewContext, refusal: Refusal): Problem {
   const { status, message, facts, values, headers } = getRefusalView(context, refusal);
   const text = typeof message === "string" ? message : message(refusal, context);
-  const all: Readonly<Record<string, unknown>> = values?.(refusal) ?? refusal;
+  const all: Readonly<Record<string, unknown>> = values?.(refusal, context) ?? refusal;
   const given = Object.keys(facts ?? {}).flatMap((name) =>
     all[name] === undefined ? [] : [[name, all[name]]],
   );

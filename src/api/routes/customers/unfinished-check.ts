@@ -94,17 +94,23 @@ export async function searchRefusedHolds(
   return [];
 }
 
-function nameOrders(orders: readonly UnfinishedOrder[], reason: "unshipped" | "unpaidRefund"): string {
+function nameOrders(
+  orders: readonly UnfinishedOrder[],
+  reason: Exclude<keyof UnfinishedOrder, "number">,
+): string {
   const names = orders.filter((order) => order[reason]).map(({ number }) => `#${number}`);
   return names.slice(0, namedOrdersMax).join(", ") + (names.length > namedOrdersMax ? " and more" : "");
 }
 
 function explain({ orders, holds }: Extract<Refusal, { reason: "orders-unfinished" }>): string {
-  const [unshipped, unpaid] = [nameOrders(orders, "unshipped"), nameOrders(orders, "unpaidRefund")];
+  const [unshipped, unpaid, owing] = (["unshipped", "unpaidRefund", "unpaid"] as const).map((reason) =>
+    nameOrders(orders, reason),
+  );
   return [
-    "The erasure was refused, because it would remove an address or a payment's id that you still need.",
+    "The erasure was refused, because it would remove an address, a name or a payment's id that you still need.",
     unshipped && `Not yet shipped: ${unshipped}. Ship or cancel these orders.`,
     unpaid && `A refund may be unpaid: ${unpaid}. Pay it out, or settle the purchase by hand.`,
+    owing && `The buyer still owes money: ${owing}. Collect it, or settle the purchase by hand.`,
     holds.length > 0 &&
       `A payment was refused for the hold ${holds.slice(0, namedOrdersMax).map(formatHash).join(", ")}. Check at your payment provider that it was refunded, and then erase anyway.`,
   ]
@@ -115,11 +121,11 @@ function explain({ orders, holds }: Extract<Refusal, { reason: "orders-unfinishe
 export const unfinishedOrdersView: RefusalView<Extract<Refusal, { reason: "orders-unfinished" }>> = {
   status: 409,
   meaning:
-    "The erasure was refused, because an order is not yet shipped, or a refund may be unpaid. Finish these `orders`, or send `force`.",
+    "The erasure was refused, because an order is not yet shipped or paid, or a refund may be unpaid. Finish these `orders`, or send `force`.",
   facts: {
     orders: describe(
       "The orders that prevent the erasure. If a customer has very many, only some are listed.",
-      array(reply({ number: integer, unshipped: boolean, unpaidRefund: boolean })),
+      array(reply({ number: integer, unshipped: boolean, unpaidRefund: boolean, unpaid: boolean })),
     ),
     holds: describe(
       "The holds for which a payment was refused. Bazaar cannot know whether you have refunded it, so only `force` erases its id.",

@@ -37,6 +37,7 @@ import { lookUpOrder } from "./reading/order-reads.ts";
 import { debtWarning } from "./refunds/debt-warning.ts";
 import { dryRunQuery, submitOrDryRun } from "./refunds/dry-run.ts";
 import { misallocationWarnings } from "./refunds/misallocation-warnings.ts";
+import { submitShortForm } from "./refunds/with-purchase.ts";
 import { orderRefusals } from "./refusals.ts";
 
 const sellOrderDocsNote =
@@ -176,7 +177,7 @@ export const api = featureApi({
         },
       },
       handle: (call) =>
-        submitOrDryRun(call, {
+        submitShortForm(call, {
           kind: "cancel",
           order: call.parameter,
           ...buildWriteOffField(call.body.restock),

@@ -1,7 +1,7 @@
 /** `GET /reports/cash-book`: the money that bypassed the payment provider, as a list and as an export. */
 
-import { movementKinds } from "../../../market/money/cash-movements.ts";
-import { bookedMethods } from "../../../market/tables/order-events.ts";
+import { debtors } from "../../../market/money/balance.ts";
+import { bookedMethods } from "../../../market/tables/book-change.ts";
 import { respondCollectedPage, type SearchStep } from "../../http/collected-page.ts";
 import { csvStyleParameters, withExport } from "../../http/exported.ts";
 import { type Cell, type CsvStyle, csvLineFormatter } from "../../http/exports/csv-table.ts";
@@ -23,8 +23,7 @@ import {
   timestamp,
 } from "../../http/schemas/replies.ts";
 import { limit, parameter, queryInteger } from "../../http/schemas/url.ts";
-import { balanceReply } from "../orders/fields/schemas.ts";
-import { type CashBookRow, readCashBook } from "./read-cash-book.ts";
+import { type CashBookRow, cashRowKinds, readCashBook } from "./read-cash-book.ts";
 
 const rowReply = namedSchema(
   "CashBookRow",
@@ -37,7 +36,7 @@ const rowReply = namedSchema(
       ),
       kind: describe(
         "A `settlement` is a settlement by hand, which does not say how the money went. The other kinds are movements of money.",
-        stringEnum(...movementKinds, "settlement"),
+        stringEnum(...cashRowKinds),
       ),
       order: describe("The order's number. A settlement names the first order of its purchase.", integer),
     },
@@ -55,7 +54,13 @@ const rowReply = namedSchema(
         "The movement's reference, or else the refund's, such as a bank transfer's id.",
         string,
       ),
-      settled: balanceReply,
+      settled: describe(
+        "The debt that a settlement has written off. Only those of release 2.0 and earlier ones can be `unknown`, or have `providerRefundsMinor`: the card refunds that nobody had confirmed.",
+        reply(
+          { owedBy: stringEnum(...debtors, "unknown") },
+          { amountMinor: integer, providerRefundsMinor: integer },
+        ),
+      ),
       by: actorReply,
       note: describe("The note that was sent with the change.", string),
     },

@@ -9,20 +9,23 @@ import type { OrderNumber } from "../../../lib/units.ts";
 import { describedMovement, findActor } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { refundReference } from "../../../market/changes/shown-order.ts";
-import type { Balance } from "../../../market/money/balance.ts";
 import {
   balanceBeforeSettlement,
-  type CashMovement,
-  movementAt,
-} from "../../../market/money/cash-movements.ts";
-import { markOf } from "../../../market/money/order-amounts.ts";
-import { collectPurchase } from "../../../market/money/purchase.ts";
-import { type bookedMethods, eventsOfKind } from "../../../market/tables/order-events.ts";
+  isOlderCashChange,
+  olderCashRow,
+} from "../../../market/money/legacy/older-cash-rows.ts";
+import { isOutside, type Movement, outsideMovementsOf, total } from "../../../market/money/movements.ts";
+import { markOf, refundSteps } from "../../../market/money/order-amounts.ts";
+import type { bookedMethods } from "../../../market/tables/book-change.ts";
+import { eventsOfKind } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { requestLimits } from "../../../market/values/request-limits.ts";
 import { TurnWorkBudget } from "../../../market/values/work.ts";
 import { type Period, type TableReads, workToShow } from "../../http/exports/table-reads.ts";
 import { type Attribution, attributionOf } from "../../http/pages/render-change-page.ts";
+import { describeMovements, readMethods } from "../orders/reading/read-methods.ts";
+import { readOrdersOfPurchase } from "../orders/reading/read-purchase.ts";
+
+export const cashRowKinds = ["payment", "installment", "refund", "correction", "settlement"] as const;
 
 type Method = (typeof bookedMethods)[number];
 
@@ -33,11 +36,11 @@ type Amounts = Partial<Record<`${Method | "amount"}Minor`, number>>;
 export interface CashBookRow extends Attribution, Readonly<Amounts> {
   readonly position: number;
   readonly at: Date;
-  readonly kind: CashMovement["kind"] | "settlement";
+  readonly kind: (typeof cashRowKinds)[number];
   readonly order: OrderNumber;
   readonly customer: string | undefined;
   readonly reference?: string | undefined;
-  readonly settled?: Balance;
+  readonly settled?: ReturnType<typeof balanceBeforeSettlement>;
 }
 
 /** Orders whose numbers differ by less than this are read in one query, together with those between them. */
@@ -55,6 +58,10 @@ function affectedOrder(change: JournalChange): OrderNumber | undefined {
     case "order-refunded":
     case "units-returned":
       return markOf(change).isPaidElsewhere ? change.order : undefined;
+    case "book-changed":
+      return change.book.movements?.some((row) => isOutside(row) || row.method === "written-off")
+        ? change.order
+        : undefined;
     case "money-moved":
     case "payment-changed":
     case "refund-corrected":
@@ -87,65 +94,59 @@ async function readOrders(
   return states;
 }
 
+function kindOf(moved: readonly Movement[], all: readonly Movement[]): CashBookRow["kind"] {
+  if (moved.some(({ takesBack }) => takesBack !== undefined)) return "correction";
+  if (total(moved) < 0) return "refund";
+  const earlier = all.filter(
+    ({ position, refundId }) => refundId === undefined && moved.every((row) => position < row.position),
+  );
+  return total(earlier) > 0 ? "installment" : "payment";
+}
+
 async function readRow(
   reads: TableReads,
   { row, change, order }: Candidate,
   state: OrderState,
 ): Promise<CashBookRow | undefined> {
-  const { position } = row;
-  const common = { position, at: new Date(row.at), order, customer: state.order.customer };
-  const actor = findActor(row);
-  const attribution = attributionOf(actor, change);
+  const [{ position }, actor] = [row, findActor(row)];
+  const common = {
+    position,
+    at: new Date(row.at),
+    order,
+    customer: state.order.customer,
+    ...attributionOf(actor, change),
+  };
   if (change.kind === "purchase-settled") {
-    const { states } = await collectPurchase(order, async (number) =>
-      number === order ? state : await reads.order(number),
-    );
-    return {
-      ...common,
-      kind: "settlement",
-      settled: balanceBeforeSettlement(states, position),
-      ...attribution,
-    };
+    const { states } = await readOrdersOfPurchase(reads, order, state);
+    return { ...common, kind: "settlement", settled: balanceBeforeSettlement(states, position) };
   }
-  const movement = movementAt(state, position, actor?.method !== undefined);
-  if (movement === undefined) return undefined;
-  const { kind, amountMinor, texts, formerMethod } = movement;
-  const { method = "unspecified", reference = refundReference(texts) } = describedMovement(actor) ?? {};
-  const amounts: Amounts = { amountMinor, [`${method}Minor`]: amountMinor };
-  if (formerMethod !== undefined) {
-    amounts.amountMinor = 0;
-    amounts[`${formerMethod}Minor`] = (amounts[`${formerMethod}Minor`] ?? 0) - amountMinor;
+  const [first] = (change.kind === "book-changed" && change.book.movements) || [];
+  if (first?.method === "written-off" && first.takesBack === undefined) {
+    const debt = {
+      owedBy: first.amountMinor > 0 ? "buyer" : "shop",
+      amountMinor: Math.abs(first.amountMinor),
+    } as const;
+    return { ...common, kind: "settlement", settled: first.amountMinor === 0 ? { owedBy: "nobody" } : debt };
   }
-  return { ...common, kind, ...amounts, reference, ...attribution };
-}
-
-/** Yields the changes that may have a row for one order, except the movements that were recorded by themselves. */
-async function* readCandidatesOfOrder(
-  reads: TableReads,
-  order: OrderNumber,
-): AsyncGenerator<Candidate, void> {
-  for (let after: number | undefined = 0; after !== undefined;) {
-    const { rows, next } = await reads.readSelectedChanges({ order }, after, requestLimits.pageMax);
-    for (const candidate of rows.filter(({ position }) => position <= reads.position).flatMap(candidatesIn))
-      if (candidate.order === order && candidate.change.kind !== "money-moved") yield candidate;
-    after = next;
-  }
-}
-
-/** Adds up what the payments and refunds of these orders have brought in (`sign` 1) or paid out (-1) by one method. */
-export async function readBookedAmount(
-  reads: TableReads,
-  states: readonly OrderState[],
-  method: Method,
-  sign: number,
-): Promise<number> {
-  let bookedMinor = 0;
-  for (const state of states)
-    for await (const candidate of readCandidatesOfOrder(reads, state.order.number)) {
-      const row = await readRow(reads, candidate, state);
-      bookedMinor += Math.max(0, sign * (row?.[`${method}Minor`] ?? 0));
-    }
-  return bookedMinor;
+  const [all, described] = [outsideMovementsOf(state), describedMovement(actor)];
+  const isMoved = (movement: Movement): boolean => movement.position === position;
+  // Only a correction needs the methods of the order's earlier commands.
+  const withMethods = all.some((each) => isMoved(each) && (each.takesBack ?? each.methodOf))
+    ? await readMethods(reads, all)
+    : describeMovements(all, new Map([[position, described]]));
+  const moved = withMethods.filter(isMoved);
+  const amounts: Amounts = { amountMinor: total(moved) };
+  const byMethod = Map.groupBy(moved, ({ method }) => method as Method);
+  for (const [method, movements] of byMethod)
+    if (total(movements) !== 0) amounts[`${method}Minor`] = total(movements);
+  if (Object.keys(amounts).length === 1) return undefined;
+  const refund = refundSteps(state).find(
+    (step) => step.position === position && step.isPaidElsewhere && step.texts,
+  );
+  const { kind, texts } = isOlderCashChange(change)
+    ? olderCashRow(state, position, described !== undefined)
+    : { kind: kindOf(moved, all), texts: refund?.texts };
+  return { ...common, kind, ...amounts, reference: described?.reference ?? refundReference(texts) };
 }
 
 /**

@@ -1,21 +1,30 @@
 /**
- * The table `payment_events` lists the events about payments and payouts. It finds corrected and erased references,
+ * The table `payment_events` lists the events about payments and payouts. It finds corrected, further and erased references,
  * which the sorted runs cannot take, because their order numbers must ascend. A checkout writes nothing to it.
  */
 import type Database from "better-sqlite3";
 import type { JournalRow } from "../../../market/changes/change.ts";
-import { referenceDigest } from "../../../market/money/order-payment.ts";
+import { isPayment } from "../../../market/money/movements.ts";
+import { moneyEventKinds } from "../../../market/money/purchase.ts";
+import type { BookChange } from "../../../market/tables/book-change.ts";
 import { refundFinder } from "./refund-finder.ts";
 
-const indexedKinds = new Set(["payment-changed", "payout-recorded", "money-moved", "order-left-unpaid"]);
+const indexedKinds = new Set([...moneyEventKinds, "order-left-unpaid"]);
+
+interface IndexedChange {
+  readonly kind: string;
+  readonly order?: number;
+  readonly digest?: number;
+  readonly book?: BookChange;
+}
 
 /** Returns a function that indexes those changes of a journal row that belong in the table. */
 export function paymentEventWriter(database: Database.Database): (row: JournalRow) => void {
   const add = database.prepare("INSERT INTO payment_events VALUES (?, ?, ?)");
   return ({ position, entries }) => {
-    for (const change of entries as readonly { kind: string; order?: number; digest?: number }[])
-      if (indexedKinds.has(change.kind) || (change.kind === "payment-erased" && "digest" in change))
-        add.run(change.order, position, change.digest ?? null);
+    for (const { kind, order, digest, book } of entries as readonly IndexedChange[])
+      if (indexedKinds.has(kind) || (kind === "payment-erased" && digest !== undefined))
+        add.run(order, position, digest ?? book?.movements?.find(isPayment)?.digest ?? null);
   };
 }
 
@@ -53,8 +62,8 @@ export function paymentFinder(database: Database.Database) {
   ];
   return {
     cancelled,
-    ofLaterReference: (reference: string, after: number, before: number): Iterable<number> =>
-      withDigest(after, before, referenceDigest(reference)),
+    ofLaterDigest: (digest: number, after: number, before: number): Iterable<number> =>
+      withDigest(after, before, digest),
     withMoneyChange: (after: number, before: number): Iterable<number> =>
       uniteDescending(...sources.map((find) => find(after, before))),
   };

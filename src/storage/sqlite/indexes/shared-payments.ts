@@ -6,26 +6,28 @@
  */
 import type Database from "better-sqlite3";
 import { hash128 } from "../../../lib/hash128.ts";
-import { currentDigest, currentReference, referenceDigest } from "../../../market/money/order-payment.ts";
+import { namedDigestsOf } from "../../../market/money/movements.ts";
+import { currentDigest, referenceDigest, referencesByDigest } from "../../../market/money/order-payment.ts";
 import { sharersMax } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { KeyBloomFilter } from "./key-filter.ts";
 
 const rowsPerStep = 256;
 
-interface PaymentListener {
-  /** Gets the first order of a purchase that shares a payment. */
-  onShared(number: number): void;
-  /** Gets the digest of every reference that is scanned. */
-  onNamed(digest: number): void;
-}
-
-/** Returns a function that scans some more references, and returns true if none is left. */
+/**
+ * Returns a function that scans some more references, and returns true if none is left. `onShared` gets each order that
+ * names a shared payment, with the first order of its purchase.
+ */
 export function sharedPaymentFinder(
   database: Database.Database,
   read: (number: number) => OrderState | undefined,
-  ofReference: (reference: string, after: number, before: number) => Iterable<number>,
-  { onShared, onNamed }: PaymentListener,
+  ofPayment: (
+    digest: number,
+    reference: string | undefined,
+    after: number,
+    before: number,
+  ) => Iterable<number>,
+  onShared: (digest: number, naming: number, first: number) => void,
 ): () => boolean {
   const nextEvents = database
     .prepare<number[], [position: number, number: number, digest: number | null]>(
@@ -43,42 +45,41 @@ export function sharedPaymentFinder(
 
   const parentOf = ({ order }: OrderState) => order.details?.exchange && read(order.details.exchange.of);
 
-  function add(state: OrderState): void {
-    const [parent, { number }] = [parentOf(state), state.order];
-    if (parent !== undefined) add(parent);
-    else onShared(number);
+  function firstOf(state: OrderState): number {
+    const parent = parentOf(state);
+    return parent === undefined ? state.order.number : firstOf(parent);
   }
 
   /** Reads an order if it names this payment, and has not merely inherited it. */
   function readNaming(number: number, digest: number): OrderState | undefined {
     const state = read(number);
-    if (state?.order.side !== "buy" || currentDigest(state) !== digest) return undefined;
+    if (state?.order.side !== "buy" || !namedDigestsOf(state).includes(digest)) return undefined;
     const parent = parentOf(state);
     return parent && currentDigest(parent) === digest ? undefined : state;
   }
 
   function examine(number: number, digest: number): void {
-    onNamed(digest);
     digestBytes.writeDoubleLE(digest);
     const key = hash128(digestBytes);
     const state = seen.mayHave(key) ? readNaming(number, digest) : undefined;
     seen.add(key);
-    const reference = state && currentReference(state);
-    if (state === undefined || reference === undefined) return;
-    const find = (after: number, before: number): Iterable<number> => ofReference(reference, after, before);
+    if (state === undefined) return;
+    const reference = referencesByDigest([state]).get(digest);
+    const find = (after: number, before: number): Iterable<number> =>
+      ofPayment(digest, reference, after, before);
     // Every other order is examined in its turn, except the first that was scanned. So older orders come first.
     let left = sharersMax;
     for (const others of [find(-1, number), find(number, Number.MAX_SAFE_INTEGER)])
       for (const candidate of others) {
         const other = readNaming(candidate, digest);
-        if (other === undefined) continue;
-        for (const each of [state, other]) add(each);
+        if (other === undefined || firstOf(other) === firstOf(state)) continue;
+        for (const each of [state, other]) onShared(digest, each.order.number, firstOf(each));
         if (--left === 0) return;
       }
   }
 
   return () => {
-    // Payment events come first. An erased order has only a digest there, by which no other order can be looked up.
+    // Payment events come first. An erased order has only a digest there, by which no placed order can be looked up.
     // Once that digest is in the filter, an order that still has the reference's text finds both.
     const events = nextEvents.all(...lastEvent);
     for (const [position, number, digest] of events) {

@@ -59,6 +59,7 @@ export function orderItemIdsText({ lines }: OrderRow): string {
 /** An order event's searchable text, for the table `event_texts`. An event whose text is empty gets no row there. */
 export function eventSearchText(event: OrderEvent): string {
   if (event.kind === "payment-changed") return (event.texts.reference ?? "").toLowerCase();
+  if ("book" in event) return (event.texts.references ?? []).join("\n").toLowerCase();
   const { tracking = "", metadata } = "texts" in event ? event.texts : {};
   return (tracking + metadataText(metadata)).toLowerCase();
 }

@@ -7,14 +7,14 @@ import { setImmediate } from "node:timers/promises";
 import { refundReference } from "../../../../market/changes/shown-order.ts";
 import { sum } from "../../../../market/money/allocation/line-shares.ts";
 import { collectedTaxes, type TaxWithBase } from "../../../../market/money/allocation/taxable-amounts.ts";
-import { grandTotal, type RefundStep, refundSteps } from "../../../../market/money/order-amounts.ts";
 import {
-  bookedSign,
-  currentReference,
-  movementsOf,
-  receivedElsewhere,
-  statedWay,
-} from "../../../../market/money/order-payment.ts";
+  type Movement,
+  outsideMovementsOf,
+  receivedOutside,
+  total,
+} from "../../../../market/money/movements.ts";
+import { grandTotal, type RefundStep, refundSteps } from "../../../../market/money/order-amounts.ts";
+import { currentReference, statedWay } from "../../../../market/money/order-payment.ts";
 import {
   type RefundBreakdown,
   withBreakdowns,
@@ -61,14 +61,14 @@ async function findCreditedOrders(
   return credited;
 }
 
+const isHandedOut = ({ amountMinor, isOwn, refundId, takesBack, corrects }: Movement): boolean =>
+  !isOwn &&
+  refundId === undefined &&
+  corrects !== "method" &&
+  ((takesBack ?? corrects) ? amountMinor > 0 : amountMinor < 0);
+
 /** Money that went out as a movement, or its correction. It pays refunds that have their own rows, so its total is 0. */
-const handedOutRow = ({
-  at,
-  amountMinor,
-}: {
-  readonly at: number;
-  readonly amountMinor: number;
-}): Payment => ({
+const handedOutRow = ({ at, amountMinor }: Movement): Payment => ({
   kind: amountMinor < 0 ? "refund" : "reversal",
   at,
   sign: -1,
@@ -90,8 +90,8 @@ function* paymentsAndRefunds(
   const { exchange, adjustments = [] } = order.details ?? {};
   const amountOf = (kind: string): number =>
     sum(adjustments.map((each) => (each.kind === kind ? each.amountMinor : 0)));
-  const handedOut = movementsOf(state).filter((movement) => bookedSign(movement) < 0);
-  const receivedMinor = receivedElsewhere(state) - sum(handedOut.map(({ amountMinor }) => amountMinor));
+  const handedOut = outsideMovementsOf(state).filter(isHandedOut);
+  const receivedMinor = receivedOutside(state) - total(handedOut);
   yield {
     kind: exchange === undefined ? "payment" : "exchange",
     at: order.at,

@@ -39,6 +39,7 @@ const changeTexts: Readonly<Record<string, string>> = {
   "payment-changed": "its payment was corrected",
   "purchase-settled": "its money was settled by hand",
   "money-moved": "money was recorded as received or paid out",
+  "book-changed": "its money was changed",
   "units-returned": "units were returned or exchanged",
   "order-cancelled": "it was cancelled",
   "customer-erased": "its customer was erased",

@@ -1,9 +1,9 @@
 /** The fields with which a request says that its money moves outside the payment provider, and how. */
-import { movementMethods } from "../../../../market/tables/order-events.ts";
+import { movementMethods } from "../../../../market/tables/book-change.ts";
 import { oneOfWords, text } from "../../../http/schemas/fields.ts";
 import { annotate, describe, type Invalid, invalid, object, optional } from "../../../http/schemas/reader.ts";
 
-export const methodFields = {
+const methodFields = {
   method: describe(
     "How the money moved. The cash book lists it under this method.",
     oneOfWords(...movementMethods),

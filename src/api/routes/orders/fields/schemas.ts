@@ -3,6 +3,7 @@
 import { type OrderNumber, orderNumber } from "../../../../lib/units.ts";
 import { fulfillmentStates } from "../../../../market/changes/order-units.ts";
 import { debtors } from "../../../../market/money/balance.ts";
+import { stops } from "../../../../market/tables/book-change.ts";
 import { adjustmentKinds, adjustmentTargets } from "../../../../market/tables/order-details.ts";
 import { paymentWays, refundableParts } from "../../../../market/tables/order-events.ts";
 import { describeValue, malformed, problem } from "../../../http/request/problem.ts";
@@ -228,10 +229,14 @@ export const balanceReply = namedSchema(
     { owedBy: describe("Who owes money for the purchase.", stringEnum(...debtors)) },
     {
       amountMinor: describe("What the buyer or the shop owes. It is positive.", integer),
-      providerRefundsMinor: describe(
-        "The total that the payment provider should have refunded. The field is present until your payout program (docs/build/payouts.md) confirms these refunds. Until then, Bazaar computes `owedBy` and `amountMinor` as if the provider had refunded exactly this total.",
-        integer,
+      stop: describe(
+        "Why a person must look before more money leaves (docs/build/payouts.md#stops).",
+        stringEnum(...stops),
       ),
+      unverified: describe("True if the stop puts the sum itself in doubt.", boolean),
+      byHandMinor: describe("What staff may pay in cash or by bank now.", integer),
+      byProviderMinor: describe("What the payment provider can refund of the shop's debt.", integer),
+      pendingMinor: describe("The refunds that are under way at the provider. They count as paid.", integer),
     },
   ),
 );
@@ -316,10 +321,6 @@ export const orderOptionalFields = {
     integer,
   ),
   metadata: metadataReply,
-  payoutNote: describe(
-    "A note to staff about a problem with paying the order's refunds. A payout program can write it by changing the order's `metadata.payout`. The metadata with which the order was placed never produces a note, because the buyer may have written that metadata.",
-    string,
-  ),
   holdReference: describe(
     "The reference of the hold that became this order, if it differs from the order's `reference`.",
     string,
@@ -329,7 +330,7 @@ export const orderOptionalFields = {
     stringEnum(...paymentWays),
   ),
   paidMinor: describe(
-    "The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`. If `paid` is `elsewhere`, it includes the order's movements.",
+    "The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`. It includes the order's further payments.",
     integer,
   ),
   originalReference: describe(

@@ -1,7 +1,6 @@
 /** The HTTP routes that amend an order: refunds without goods, their corrections, and changes of its metadata. */
 
 import { eventsOfKindMax } from "../../../../features/orders/amendments.ts";
-import { numbersOf } from "../../../../market/money/purchase.ts";
 import { refundableParts } from "../../../../market/tables/order-events.ts";
 import { metadataLimits } from "../../../../market/values/metadata.ts";
 import { featureApi } from "../../../http/feature-api.ts";
@@ -23,8 +22,8 @@ import { orderChangeFields, purchaseVersionField } from "../fields/if-revision.t
 import { checkMovement, unmarkedMovementSchema } from "../fields/movement-fields.ts";
 import { lineUnitsFields, paidElsewhereFields } from "../fields/return-fields.ts";
 import { orderPathParameter, orderReply } from "../fields/schemas.ts";
-import { withPurchase } from "../reading/read-purchase.ts";
-import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
+import { dryRunQuery } from "./dry-run.ts";
+import { submitMoneyChange, submitShortForm } from "./with-purchase.ts";
 
 export const orderChangeCounter = {
   name: "bazaar_order_changes_total",
@@ -109,7 +108,8 @@ const correctionBody = convert(
     version: optional(purchaseVersionField),
     ...orderChangeFields,
   }),
-  withOnePart,
+  ({ reallocate, freedPaidElsewhere = false, ...body }) =>
+    withOnePart({ ...body, freedPaidElsewhere, ...(reallocate && { reallocate }) }),
 );
 
 export const api = featureApi({
@@ -144,7 +144,7 @@ export const api = featureApi({
       changes: { commands: ["refund"], counter: orderChangeCounter },
       handle(call) {
         const { note: _, movement: __, ...refund } = call.body;
-        submitOrDryRun(call, { kind: "refund", order: call.parameter, ...refund });
+        submitShortForm(call, { kind: "refund", order: call.parameter, ...refund });
       },
     }),
     route("POST /orders/:number/refunds/correct", {
@@ -158,20 +158,7 @@ export const api = featureApi({
         examples: [{ refundId: 1, refundMinor: 1 }],
       }),
       changes: { commands: ["correct-refund"], counter: orderChangeCounter },
-      handle(call) {
-        const { note: _, movement: __, reallocate, version, ...correction } = call.body;
-        const command = {
-          kind: "correct-refund",
-          order: call.parameter,
-          freedPaidElsewhere: false,
-          ...correction,
-          ...(reallocate && { reallocate }),
-        } as const;
-        if (version === undefined) return submitOrDryRun(call, command);
-        return withPurchase(call, ({ states }) =>
-          submitOrDryRun(call, { ...command, purchase: numbersOf(states), purchaseVersion: version }),
-        );
-      },
+      handle: (call) => submitMoneyChange(call, "correct-refund"),
     }),
   ],
   refusals: {

@@ -8,6 +8,7 @@ import { type Decision, requiredRules } from "../../../../app/schema.ts";
 import { assert, present } from "../../../../lib/assert.ts";
 import { type OrderNumber, position } from "../../../../lib/units.ts";
 import type { MarketDefinition } from "../../../../market/definition/definition.ts";
+import { balanceOf } from "../../../../market/money/balance.ts";
 import type { PurchaseOrders } from "../../../../market/money/purchase.ts";
 import { linePartsOf } from "../../../../market/tables/order-line.ts";
 import type { RequestId } from "../../../../market/values/request-id.ts";
@@ -36,7 +37,7 @@ import {
 import { parameter, queryBoolean } from "../../../http/schemas/url.ts";
 import { refusalToProblem, renderResult } from "../../../http/writes/change-result.ts";
 import { viewContextForCaller } from "../../../http/writes/submit-change.ts";
-import { readBalance, readPurchase, withBlockedPayments } from "../reading/read-purchase.ts";
+import { readBook, readOrdersOfPurchase } from "../reading/read-purchase.ts";
 
 export const dryRunQuery = {
   dryRun: parameter(
@@ -47,6 +48,7 @@ export const dryRunQuery = {
 
 type OrderChange = Extract<NewCommand, { readonly kind: DryRunKind }>;
 type Sale = Extract<NewCommand, Pick<SaleCommand, "kind">>;
+export type DryRunCommand = OrderChange | Sale;
 type DryRunCall = Call<unknown, { readonly dryRun?: boolean }, StaffEntries, HttpContext>;
 
 /** What the rules have decided on the state that `reads` shows. */
@@ -70,7 +72,7 @@ async function readOrderCopy(
 ): Promise<OrderCopy & { readonly reads: TableReads }> {
   for (let attempt = 0; attempt < readAttemptsMax; attempt++) {
     const reads = await TableReads.open(services);
-    const purchase = await readPurchase(reads, number);
+    const purchase = await readOrdersOfPurchase(reads, number);
     const parts = linePartsOf(
       purchase.states.find(({ order }) => order.number === number)?.order.lines ?? [],
     );
@@ -85,13 +87,14 @@ async function readOrderCopy(
 }
 
 async function decideOrderChange(
-  { context }: DryRunCall,
+  { context, body }: DryRunCall,
   command: OrderChange,
   rules: number,
 ): Promise<Decided> {
   const copy = await readOrderCopy(context, command.order);
+  const by = { ...(body.movement && { movement: body.movement }), ...(body.note && { note: body.note }) };
   const definition = context.config.market as MarketDefinition;
-  const { reply, states } = decideOnCopy(copy, { definition, rules, at: Date.now() }, command);
+  const { reply, states } = decideOnCopy(copy, { definition, rules, at: Date.now() }, { ...command, by });
   return { reads: copy.reads, reply, purchase: () => ({ ...copy.purchase, states }) };
 }
 
@@ -105,22 +108,21 @@ async function decideSale({ context, http }: DryRunCall, sale: Sale): Promise<De
   const reads = opened.movedTo(position(reply.position - 1));
   const purchase = async (): Promise<PurchaseOrders> => {
     if (sale.kind === "place") return { states, missingOrders: [] };
-    const before = await readPurchase(reads, sale.order);
-    const others = before.states.filter(({ order }) => order.number !== sale.order);
+    const before = await readOrdersOfPurchase(reads, sale.order);
+    const others = before.states.filter(
+      ({ order }) => !states.some((each) => each.order.number === order.number),
+    );
     return { ...before, states: [...others, ...states].sort((a, b) => a.order.number - b.order.number) };
   };
   return { reads, reply, purchase };
 }
 
 async function answerDryRun(call: DryRunCall, command: OrderChange | Sale): Promise<void> {
-  const { context, http, body } = call;
+  const { context, http } = call;
   const { rules } = context.replicas;
   const early = isSale(command)
     ? rulesVersionProblem(rules, recordedFactsSince, "a dry run of this request")
-    : rulesVersionProblem(
-        rules,
-        requiredRules({ ...command, ...(body.movement && { by: { movement: body.movement } }) }),
-      );
+    : rulesVersionProblem(rules, requiredRules(command));
   if (early || !rules) return rejectRequest(http, early ?? unreadable);
   const { reads, reply, purchase } = await (isSale(command)
     ? decideSale(call, command)
@@ -131,7 +133,7 @@ async function answerDryRun(call: DryRunCall, command: OrderChange | Sale): Prom
   // A balance takes searches, and tells whether another order has the same reference.
   const fields = http.caller.lacks(allowOperators("checkout"))
     ? undefined
-    : { balance: await readBalance(reads, await withBlockedPayments(reads, await purchase())) };
+    : { balance: balanceOf((await readBook(reads, await purchase())).book) };
   const view = { ...viewContextForCaller(context, http), isDryRun: true };
   return respond(http, 200, renderResult(view, { reply }, fields), headers);
 }

@@ -32,7 +32,8 @@ import {
 import { orderPathParameter, placedOrderReply, secret } from "../fields/schemas.ts";
 import { amountFields, lineList, linesSchema, purchaseFields, readOrder } from "../placing/order-body.ts";
 import { orderCounter } from "../placing/place-order.ts";
-import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
+import { dryRunQuery } from "./dry-run.ts";
+import { submitShortForm } from "./with-purchase.ts";
 
 const exchangeFields = {
   return: returnedLines,
@@ -41,7 +42,7 @@ const exchangeFields = {
   // An absent text is inherited, so `null` could not mean "none".
   reference: optional(
     describe(
-      "The id of the payment with which the buyer paid the exchange's price difference. Default: the old order's reference.",
+      "The id of the payment with which the buyer paid the exchange's price difference. Without it and `paid`, the difference is unpaid, and the new order has the old one's reference.",
       text,
     ),
   ),
@@ -123,7 +124,7 @@ export const api = featureApi({
         const request = withAdmission(call.context, call.body.request);
         if ("status" in request) return rejectRequest(call.http, request);
         const adjustmentsOmitted = !call.body.hasAdjustments;
-        return submitOrDryRun(call, {
+        return submitShortForm(call, {
           kind: "exchange",
           order: call.parameter,
           ...request,

@@ -16,7 +16,8 @@ import {
   writeOffWithLocationSchema,
 } from "../fields/return-fields.ts";
 import { orderPathParameter, orderReply, returnInFeed } from "../fields/schemas.ts";
-import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
+import { dryRunQuery } from "./dry-run.ts";
+import { submitShortForm } from "./with-purchase.ts";
 
 const returnBody = convert(
   object("a return", { lines: returnedLines, ...returnFields, ...paidElsewhereFields, ...orderChangeFields }),
@@ -56,7 +57,7 @@ export const api = featureApi({
         counter: { name: "bazaar_returns_total", help: "Answered requests to return units by outcome." },
       },
       handle: (call) =>
-        submitOrDryRun(call, { kind: "return-units", order: call.parameter, ...call.body.returned }),
+        submitShortForm(call, { kind: "return-units", order: call.parameter, ...call.body.returned }),
     }),
   ],
   refusals: {

@@ -1,44 +1,39 @@
 /**
- * Records money that came in or went out beside an order's payment and refunds, such as a deposit in cash. The provider
- * should hold the charge less all movements, and a payout program refunds the excess. So a movement is refused if it
- * would make that program pay, or pay out what the program may pay too.
+ * The command with which release 2.0 recorded money outside the payment provider, and the limits that it inferred. No
+ * route submits it. Stored logs, resent requests and restores still bring it.
  */
-import { present } from "../../lib/assert.ts";
-import { list, optional, type RecordOf, type ValueOf, varint } from "../../lib/codec.ts";
-import { moneyMoved, paymentImplied, payoutPrompted } from "../../market/changes/event-changes.ts";
-import { command, excludeFromRetryHash } from "../../market/core/command.ts";
-import type { Feature } from "../../market/core/feature.ts";
-import { sum } from "../../market/money/allocation/line-shares.ts";
+import { list, optional, type RecordOf, type ValueOf, varint } from "../../../lib/codec.ts";
+import { moneyMoved, paymentImplied, payoutPrompted } from "../../../market/changes/event-changes.ts";
+import { command, excludeFromRetryHash } from "../../../market/core/command.ts";
+import type { Feature } from "../../../market/core/feature.ts";
+import { sum } from "../../../market/money/allocation/line-shares.ts";
 import {
   type Balance,
   balanceOf,
   isDebtKnown,
+  type OlderPurchase,
   providerRefundedAmount,
   replayEntries,
-} from "../../market/money/balance.ts";
-import { grandTotal } from "../../market/money/order-amounts.ts";
-import { bookedSign, movementsOf, shownPayment } from "../../market/money/order-payment.ts";
+} from "../../../market/money/legacy/inferred-balance.ts";
 import {
+  bookedSign,
   lastSettlementByHand,
   latestOutcome,
-  type PurchaseOrders,
-  sharersMax,
-} from "../../market/money/purchase.ts";
-import { loadOrderState, recordChange, recordEvent } from "../../market/state/transaction.ts";
-import { eventsOfKind, movementFields } from "../../market/tables/order-events.ts";
-import type { OrderState } from "../../market/tables/rows.ts";
-import { safeDefaultsSince } from "../../market/versions.ts";
-import { checkEventLimit } from "./amendments.ts";
-import { ifRevisionField } from "./if-revision.ts";
-import {
-  foundOrders,
-  loadPurchase,
-  movementRefused,
-  paymentNotApplicable,
-  purchaseBody,
-  purchaseCommandDefaults,
-  replyWith,
-} from "./payouts.ts";
+  movementsOf,
+} from "../../../market/money/legacy/older-records.ts";
+import { grandTotal } from "../../../market/money/order-amounts.ts";
+import { sharersMax } from "../../../market/money/purchase.ts";
+import { recordChange, recordEvent } from "../../../market/state/transaction.ts";
+import { eventsOfKind, movementFields } from "../../../market/tables/order-events.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
+import { safeDefaultsSince } from "../../../market/versions.ts";
+import { checkEventLimit } from "../amendments.ts";
+import { ifRevisionField } from "../if-revision.ts";
+import { recordImpliedPayment } from "../money/draft.ts";
+import type { movementRefused } from "../money/hand-back.ts";
+import { replyWithOrder } from "../money/purchase-command.ts";
+import { staffRefusals } from "../money/staff-commands.ts";
+import { foundOrders, loadOlderPurchase, olderCommandDefaults, purchaseBody } from "./payouts.ts";
 
 const movementBody = {
   ...purchaseBody,
@@ -98,14 +93,14 @@ const beyondProvider = (states: readonly OrderState[]): number =>
  * Whether a payout program has announced a transfer, or added up the provider's failed ones. Such a program compares the
  * two books, and so sees a movement. Any other may go by the feed's refunds, and pay one again unless it is corrected.
  */
-const hasComparingProgram = (states: readonly OrderState[]): boolean =>
+const wasCompared = (states: readonly OrderState[]): boolean =>
   states
     .flatMap((state) => eventsOfKind(state, "payout-recorded"))
     .some(({ cause, failedMinor }) => cause === "transferring" || failedMinor > 0);
 
 /** The largest amount that may move, and what forbids more. */
 function limitOf(
-  purchase: PurchaseOrders,
+  purchase: OlderPurchase,
   { amountMinor, correction, formerMethod, sharers }: MovementRequest,
 ): Omit<ValueOf<typeof movementRefused>, "reason"> {
   const [{ states }, isIn] = [purchase, amountMinor > 0];
@@ -121,7 +116,7 @@ function limitOf(
   const isKnown = isDebtKnown(states, balance);
   const owedMinor = isKnown ? Math.max(0, Math.sign(amountMinor) * netDebt(states, balance)) : 0;
   const availableMinor =
-    isIn || hasComparingProgram(states) ? owedMinor : Math.min(owedMinor, beyondProvider(states));
+    isIn || wasCompared(states) ? owedMinor : Math.min(owedMinor, beyondProvider(states));
   const mayProviderPay =
     availableMinor < owedMinor ||
     balance.providerRefundsMinor ||
@@ -140,16 +135,16 @@ function replacedRefunds(
 }
 
 const moveMoney = command({
-  ...purchaseCommandDefaults,
+  ...olderCommandDefaults,
   kind: "move-money",
   code: 77,
   since: safeDefaultsSince,
   body: movementBody,
   problem: ({ amountMinor }) => (amountMinor === 0 ? "a movement needs an amount" : undefined),
-  refusals: [...purchaseCommandDefaults.refusals, paymentNotApplicable, movementRefused],
+  refusals: staffRefusals,
   changes: [moneyMoved, paymentImplied, payoutPrompted],
   decide(transaction, request) {
-    const found = loadPurchase(transaction, request);
+    const found = loadOlderPurchase(transaction, request);
     if (found.reason !== undefined) return found;
     const { order, amountMinor, correction, formerMethod, method, blockedPayments } = request;
     if (found.named.order.side !== "buy")
@@ -165,8 +160,7 @@ const moveMoney = command({
         return { reason: "movement-refused", obstacle, availableMinor } as const;
     }
     const insteadMinor = isCarried ? request.insteadMinor : replacedRefunds(found.states, request);
-    const before = shownPayment(found.named);
-    recordEvent(transaction, found.named, {
+    const changed = recordEvent(transaction, found.named, {
       kind: "money-moved",
       order,
       amountMinor,
@@ -175,17 +169,9 @@ const moveMoney = command({
       ...(formerMethod && { formerMethod }),
       ...(method && { method }),
     });
-    const { paid, amountMinor: paidMinor } = shownPayment(
-      present(loadOrderState(transaction, order), "the order"),
-    );
-    if (paid !== before.paid || paidMinor !== before.amountMinor)
-      recordChange(transaction, paymentImplied, {
-        order,
-        ...(paid && { paid }),
-        ...(paidMinor !== undefined && { amountMinor: paidMinor }),
-      });
+    recordImpliedPayment(transaction, found.named, changed);
     if (formerMethod === undefined) recordChange(transaction, payoutPrompted, { orders: [order] });
-    return replyWith(transaction, request);
+    return replyWithOrder(transaction, request);
   },
   describe: ({ order, amountMinor }) => `record a movement of ${amountMinor} for order ${order}`,
 });
