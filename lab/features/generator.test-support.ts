@@ -44,6 +44,21 @@ export const writeOff = fc.constantFrom<{ readonly writeOff?: true }>({}, {}, {}
 
 export const earlyOrderNumber = fc.constantFrom(0, 0, 1, 2).map((number) => orderNumber(number));
 
+/** The rules pick a purchase's orders from this list, and refuse the command if it lacks one. */
+export const earlyOrders = Array.from({ length: 8 }, (_, number) => orderNumber(number));
+
+/** Generates what a front-end has looked up about a purchase. */
+export const purchaseContext = fc
+  .constantFrom({}, {}, {}, { isShared: true }, { restoredAt: 12 })
+  .map((found) => ({ orders: earlyOrders, isShared: false, ...found }));
+
+/** Generates the fields of a refund that is paid elsewhere. Restores and older releases send no `context`. */
+export const handBack = fc.oneof(
+  { weight: 3, arbitrary: fc.constant({}) },
+  fc.constant({ paidElsewhere: true } as const),
+  purchaseContext.map((context) => ({ paidElsewhere: true, context }) as const),
+);
+
 export const metadataChange = fc.constantFrom<MetadataChange>(
   [{ key: "note", value: "gift" }],
   [{ key: "address", value: null }],

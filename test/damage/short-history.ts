@@ -135,6 +135,12 @@ function changeOrders(shop: ShopLog): void {
   shop.send({ kind: "return-units", order: number, lines: oneUnit, restock: false });
   shop.send({ kind: "refund", order: number, refundMinor: 50 });
   shop.send({ kind: "reverse-refund", order: number, refundId: 1 });
+  const purchase = { order: number, context: { orders: [], isShared: false } };
+  const refunds = [{ id: `refund ${number}`, amountMinor: 50, state: "pending" }] as const;
+  const purchaseVersion = shop.market.position;
+  const payments = [{ id: `card ${number}`, receivedMinor: 700, refunds }];
+  shop.send({ kind: "copy-provider", ...purchase, purchaseVersion, payments });
+  shop.send({ kind: "record-movement", ...purchase, amountMinor: 5, method: "cash", overpaid: true });
   shop.time -= hourMs;
   checkOut(shop, "Bob  Lee");
   shop.send({ kind: "cancel", order: orderNumber(number + 1) });

@@ -15,7 +15,7 @@ import {
 } from "../../src/processes/frontend/test-support/fake-world.test-support.ts";
 import { checkOutRelease, needsRelease, programPaths } from "../payouts/old-release.ts";
 import { drawOnRelease, type LoggedEntry, stateHashOf } from "./draw-on-release.ts";
-import { assertKeepsDebt, readMoney } from "./kept-money.ts";
+import { assertKeepsDebt, debtOf, type Money, readMoney } from "./kept-money.ts";
 import type { OlderHistory } from "./older-history.ts";
 
 type Drawn = Awaited<ReturnType<typeof drawOnRelease>>;
@@ -41,19 +41,28 @@ async function adoptLatestRules({ market, replicas, events }: World): Promise<vo
 async function payOutAfterUpgrade(world: World, client: BazaarClient, drawn: Drawn, index: number) {
   const [{ provider }, history] = [drawn, present(drawn.histories[index], "a history")];
   const dueMinor = (): number => history.dueMinor(...present(drawn.recordedMoney[index], "its money"));
+  const path = `/orders/${history.first}/purchase`;
+  const read = async () => (await (await fetch(world.url + path)).json()).data;
   const payOut = async (): Promise<string> => {
     const before = provider.refunds.length;
     const { outcome } = await client.payOut(history.first, provider.adapter());
     const made = provider.refunds.slice(before);
     for (const { payment } of made) assert.ok(history.ownPayments.includes(payment), "a stranger was paid");
     assert.ok(made.length === 0 || dueMinor() >= 0, `${JSON.stringify(made)} is ${-dueMinor()} too much`);
+    const purchase = await read();
+    if (outcome !== "stopped" && history.isReadable && purchase.unreferencedOrders.length === 0)
+      assert.equal(
+        debtOf(purchase) + dueMinor(),
+        0,
+        `a copied book has the true debt: ${JSON.stringify(purchase)}`,
+      );
     return made.length > 0 ? "refunded" : outcome;
   };
   const first = await payOut();
   provider.deliverDelayedRequests(history.ownPayments);
-  const path = `/orders/${history.first}/purchase`;
-  const { version, balance } = (await (await fetch(world.url + path)).json()).data;
-  if (balance.stop === undefined) {
+  const { version, balance } = await read();
+  // The book cannot know what a settlement by hand has evened out, so staff must enter that before they resume.
+  if (balance.stop === undefined || history.hasSettledByHand) {
     assert.notEqual(await payOut(), "refunded", "a second run pays nothing");
     return [`first run ${first}`];
   }
@@ -67,19 +76,20 @@ async function checkUpgrade(drawn: Drawn, seed: number, met: Set<string>): Promi
   const client = new BazaarClient({ url: world.url });
   const firstOrders = histories.map(({ first }) => first);
   try {
-    const today = await readMoney(world.url, firstOrders);
-    assert.deepEqual(today.cashBook, answers.cashBook);
+    const underOlderRules = await readMoney(world.url, firstOrders);
     await adoptLatestRules(world);
-    assert.deepEqual(await readMoney(world.url, firstOrders), today, "the newer rules show the same");
+    const today = await readMoney(world.url, firstOrders);
+    for (const { cashBook } of [underOlderRules, today]) assert.deepEqual(cashBook, answers.cashBook);
 
     const failures: string[] = [];
     for (const [i, history] of histories.entries()) {
-      const [older, now] = [answers, today].map(({ purchases }) => purchases[i]);
+      const purchaseIn = ({ purchases }: Money) => present(purchases[i], "a purchase");
       try {
-        met.add(assertKeepsDebt(present(older, "a purchase"), present(now, "a purchase")));
+        for (const money of [underOlderRules, today])
+          met.add(assertKeepsDebt(purchaseIn(answers), purchaseIn(money)));
         for (const run of await payOutAfterUpgrade(world, client, drawn, i)) met.add(run);
       } catch (error) {
-        failures.push(describeFailure(seed, history, error, older, now));
+        failures.push(describeFailure(seed, history, error, purchaseIn(answers), purchaseIn(today)));
       }
       for (const step of history.steps) met.add(step.slice(0, step.indexOf(":")));
     }

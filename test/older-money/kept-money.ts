@@ -11,6 +11,7 @@ export interface ShownPurchase {
     /** Only in 2.0: what the provider should have refunded in all, while that is unconfirmed. */
     readonly providerRefundsMinor?: number;
   };
+  readonly movements?: readonly { readonly method: string }[];
   readonly need?: { readonly reason: string };
   readonly payments: readonly { readonly paid: string; readonly amountMinor: number }[];
   /** Only in 2.0: the card refunds that a program or staff have confirmed. */
@@ -43,7 +44,7 @@ export async function readMoney(url: string, orders: readonly number[]): Promise
 }
 
 /** It is positive if the buyer owes it. */
-const debtOf = ({ balance: { owedBy, amountMinor = 0 } }: ShownPurchase): number =>
+export const debtOf = ({ balance: { owedBy, amountMinor = 0 } }: ShownPurchase): number =>
   owedBy === "shop" ? -amountMinor : amountMinor;
 
 /** Asserts that today's purchase follows from what 2.0 has shown, and returns the case that applied. */
@@ -52,11 +53,14 @@ export function assertKeepsDebt(older: ShownPurchase, today: ShownPurchase): str
   const { stop, unverified } = today.balance;
   if (stop !== undefined || debtOf(today) !== 0) assert.ok(today.need, "it is listed");
   if (older.payout?.reason === "transferring" || older.payout?.transferKey !== undefined) {
-    assert.equal(stop, "unchecked", "a transfer may be under way");
+    // A purchase shows one stop. The other remains when the shared payment is corrected.
+    assert.ok(stop === "unchecked" || stop === "shared", "a transfer may be under way");
     return "transfer under way";
   }
   const isUnstated = older.payments.some(({ paid, amountMinor }) => paid === "unstated" && amountMinor > 0);
   if (owedBy === "unknown" && (providerRefundsMinor === undefined || isUnstated)) {
+    const isAssumed = today.movements?.some(({ method }) => method === "assumed");
+    if (isAssumed && debtOf(today) >= 0 && stop === undefined) return "assumed payment";
     assert.ok(stop !== undefined && unverified, "an unknown balance is stopped and unverified");
     return "unknown balance";
   }

@@ -36,6 +36,7 @@ export class OlderHistory {
   #startPosition = 0;
   /** The last accepted movement. */
   #moved: { readonly order: number; readonly amountMinor: number; readonly method: string } | undefined;
+  hasSettledByHand = false;
   readonly name: string;
   readonly #shop: OlderShop;
   readonly #provider: Provider;
@@ -61,6 +62,11 @@ export class OlderHistory {
   /** The payments that the buyer has made, and that an order names. */
   get ownPayments(): readonly string[] {
     return [...new Set(this.#named.values())].filter((id) => id.startsWith(`${this.name}-`));
+  }
+
+  /** Whether every id that an order names is a payment of this buyer. */
+  get isReadable(): boolean {
+    return [...this.#named.values()].every((id) => this.ownPayments.includes(id));
   }
 
   /** What the buyer may get back, given the purchase's charge and what has come in past the provider. */
@@ -263,8 +269,10 @@ export class OlderHistory {
 
   async #settleByHand(): Promise<void> {
     const { version } = await this.#purchase();
-    if (await this.#post("settlement", `/orders/${this.first}/purchase/settle`, { version }))
-      this.#evenedOutMinor += this.dueMinor(...(await this.recordedMoney()));
+    if ((await this.#post("settlement", `/orders/${this.first}/purchase/settle`, { version })) === undefined)
+      return;
+    this.hasSettledByHand = true;
+    this.#evenedOutMinor += this.dueMinor(...(await this.recordedMoney()));
   }
 
   async draw(): Promise<void> {
@@ -284,7 +292,7 @@ export class OlderHistory {
       [1, () => this.#markAsRefunded()],
       [2, () => this.#failLate()],
       [1, () => this.#settleByHand()],
-      [1, () => this.#post("erasure", "/customers/forget", { customer: this.name, force: true })],
+      [1, () => this.#post("erasure", "/customers/forget", { customer: this.name, force: !this.#oneIn(3) })],
     ];
     const steps = weighted.flatMap(([weight, step]) => Array<() => unknown>(weight).fill(step));
     for (let left = integerBetween(this.#random, 1, 12); left > 0; left--) await this.#pick(steps)();

@@ -7,7 +7,7 @@ import type { orders } from "../../../src/features/orders/feature.ts";
 import type { LineRequest } from "../../../src/features/orders/order-request.ts";
 import { anyCharacter } from "../../../src/lib/characters.test-support.ts";
 import { orderNumber } from "../../../src/lib/units.ts";
-import { type CommandGenerator, requestId, writeOff } from "../generator.test-support.ts";
+import { type CommandGenerator, handBack, requestId, writeOff } from "../generator.test-support.ts";
 import { itemReference, locationNames } from "../items/generator.test-support.ts";
 
 const lineRequest: fc.Arbitrary<LineRequest> = fc.record(
@@ -69,8 +69,8 @@ export const placeCommand: fc.Arbitrary<CommandOf<"place">> = fc.oneof(
   fc.tuple(plainPlaceCommand, sourcingOptions).map(([command, choice]) => ({ ...command, sourcing: choice })),
 );
 const cancelCommand: fc.Arbitrary<CommandOf<"cancel">> = fc
-  .tuple(requestId, fc.constantFrom(0, 0, 0, 1, 1, 2, 3, 9), writeOff)
-  .map(([id, number, more]) => ({ kind: "cancel", id, order: orderNumber(number), ...more }));
+  .tuple(requestId, fc.constantFrom(0, 0, 0, 1, 1, 2, 3, 9), writeOff, handBack)
+  .map(([id, number, more, paid]) => ({ kind: "cancel", id, order: orderNumber(number), ...more, ...paid }));
 
 export const generator: CommandGenerator<typeof orders> = {
   place: { weight: 24, arbitrary: placeCommand },

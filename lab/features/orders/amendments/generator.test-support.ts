@@ -7,6 +7,7 @@ import type { amendments } from "../../../../src/features/orders/amendments.ts";
 import {
   type CommandGenerator,
   earlyOrderNumber,
+  handBack,
   metadataChange,
   requestId,
 } from "../../generator.test-support.ts";
@@ -20,14 +21,16 @@ export const generator: CommandGenerator<typeof amendments> = {
         earlyOrderNumber,
         fc.nat(300),
         fc.constantFrom({}, {}, { of: "shipping" } as const, { line: 1 }),
+        handBack,
       )
-      .map(([id, order, refundMinor, target]) => ({
+      .map(([id, order, refundMinor, target, paid]) => ({
         kind: "refund",
         id,
         order,
         refundMinor,
         reference: "re-1",
         ...target,
+        ...paid,
       })),
   },
   "reverse-refund": {

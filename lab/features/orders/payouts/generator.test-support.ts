@@ -1,14 +1,18 @@
-/** Generates random statements about payments, movements, and outcomes of payouts, for property tests. */
+/** Generates the commands about money that release 2.0 sent, for property tests. Resends and restores still bring them. */
 import * as fc from "fast-check";
-import type { movements } from "../../../../src/features/orders/movements.ts";
-import type { payouts } from "../../../../src/features/orders/payouts.ts";
+import type { movements } from "../../../../src/features/orders/legacy/movements.ts";
+import type { payouts } from "../../../../src/features/orders/legacy/payouts.ts";
 import { orderNumber } from "../../../../src/lib/units.ts";
-import { type CommandGenerator, earlyOrderNumber, requestId } from "../../generator.test-support.ts";
+import {
+  type CommandGenerator,
+  earlyOrderNumber,
+  earlyOrders,
+  requestId,
+} from "../../generator.test-support.ts";
 
-/** The rules pick the purchase's orders from this list, and refuse the command if it lacks one. */
-const purchase = Array.from({ length: 8 }, (_, number) => orderNumber(number));
-
-const target = fc.tuple(requestId, earlyOrderNumber).map(([id, order]) => ({ id, order, purchase }));
+const target = fc
+  .tuple(requestId, earlyOrderNumber)
+  .map(([id, order]) => ({ id, order, purchase: earlyOrders }));
 
 const payments = [
   { paid: "provider", reference: "pi-1" },

@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import type { CommandOf } from "../../../../src/app/schema.ts";
 import type { returns } from "../../../../src/features/orders/returns.ts";
 import { orderNumber } from "../../../../src/lib/units.ts";
-import { type CommandGenerator, requestId } from "../../generator.test-support.ts";
+import { type CommandGenerator, handBack, requestId } from "../../generator.test-support.ts";
 import { locationNames } from "../../items/generator.test-support.ts";
 
 const returnCommand: fc.Arbitrary<CommandOf<"return-units">> = fc
@@ -15,8 +15,9 @@ const returnCommand: fc.Arbitrary<CommandOf<"return-units">> = fc
     fc.integer({ min: 1, max: 9 }),
     fc.nat(1),
     fc.option(locationNames, { freq: 2 }),
+    handBack,
   )
-  .map(([id, number, restock, quantity, line, location]) => {
+  .map(([id, number, restock, quantity, line, location, paid]) => {
     const target = restock && location !== null && { location };
     return {
       kind: "return-units",
@@ -25,6 +26,7 @@ const returnCommand: fc.Arbitrary<CommandOf<"return-units">> = fc
       lines: [{ line, quantity }],
       restock,
       ...target,
+      ...paid,
     };
   });
 
