@@ -48,7 +48,8 @@ import {
 } from "../../../market/revenue/revenue-report.ts";
 import { RevenueSums } from "../../../market/revenue/revenue-sums.ts";
 import { buildChangesPage, changeSourcesForOrder } from "../../../market/state/changes-page.ts";
-import { itemRow, rowsOf } from "../../../market/state/market.ts";
+import { itemRow, type Market, rowsOf } from "../../../market/state/market.ts";
+import type { RowChanges } from "../../../market/state/state.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";
 import type { TableChanges } from "../../../market/tables/keyed-rows.ts";
 import type { CancellationRow, ItemRow, OrderRow, OrderState } from "../../../market/tables/rows.ts";
@@ -74,7 +75,7 @@ import { type CommittedEntry, FakeLeases } from "./fake-leases.test-support.ts";
 
 /** The market that the fake replicas share, including the rows that a store would hold. */
 export class FakeMarket {
-  readonly #market = emptyMarket();
+  #market = emptyMarket();
   readonly #orders: OrderRow[] = [];
   readonly #cancellations: CancellationRow[] = [];
   readonly #journal: JournalRow[] = [];
@@ -92,6 +93,15 @@ export class FakeMarket {
 
   constructor(definition: MarketDefinition, rules: number = latestRules) {
     this.#apply([{ kind: "found", rules, definition }]);
+  }
+
+  /** Continues with another market, such as a restored one. Call it before the first order is placed. */
+  load(market: Market, rows: Pick<RowChanges, "orders" | "cancellations" | "journal">): void {
+    this.#market = market;
+    this.#orders.push(...rows.orders);
+    this.#cancellations.push(...rows.cancellations);
+    this.#journal.push(...rows.journal);
+    this.#storedRows.remember({ ...rows, answers: [] });
   }
 
   /**
@@ -244,7 +254,7 @@ export class FakeMarket {
         );
       }
       case "changes":
-        if (query.order !== undefined && query.order >= this.#orders.length)
+        if (query.order !== undefined && this.#storedRows.order(query.order) === undefined)
           return write([], itemsTable.row.write);
         return query.item !== undefined && this.#findItemRows(query.item).length === 0
           ? write([], itemsTable.row.write)
