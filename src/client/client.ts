@@ -387,7 +387,7 @@ export class BazaarClient {
   }
 
   /** Export the purchases in which something is owed, stopped or pending as the text of a CSV file. See `GET /purchases`. */
-  async exportPurchasesInNeed(options: Pick<T.OrderExport, "decimal"> = {}): Promise<string> {
+  async exportPurchasesInNeed(options: Pick<T.OrderExport, "decimal" | "raw"> = {}): Promise<string> {
     return await this.#exportCsv("/purchases", options);
   }
 

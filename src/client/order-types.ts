@@ -64,7 +64,7 @@ export type Purchase = Api["Purchase"];
 
 export type PurchaseResult = LookupResult<{ purchase: Purchase }>;
 
-export interface PurchaseFilter extends Omit<Api["PurchasesQuery"], "before"> {
+export interface PurchaseFilter extends Omit<Api["PurchasesQuery"], "before" | "format" | "decimal" | "raw"> {
   /** The `next` of the previous page. */
   readonly before?: number | string;
 }

@@ -3,18 +3,11 @@
  * provider's payments and refunds to the market, which copies them, and may answer with a refund to ask for: a *claim*.
  * The market decides everything, so this can run again, twice at once, or after a crash.
  */
+import type { components } from "./api.generated.ts";
 import { ClientFailure } from "./failure.ts";
 import type { Purchase, PurchaseResult } from "./order-types.ts";
 import type { PaymentProvider, Payout, ProviderPayment } from "./payout-types.ts";
 import type { Refused } from "./types.ts";
-
-export interface Claim {
-  readonly id: string;
-  readonly attempt: number;
-  readonly payment: string;
-  readonly amountMinor: number;
-  readonly key: string;
-}
 
 /** The market's calls for one purchase, and a clock that also runs while the machine is suspended. */
 export interface PayoutMarket {
@@ -22,7 +15,7 @@ export interface PayoutMarket {
   copy(body: {
     readonly version: number;
     readonly payments: readonly ProviderPayment[];
-  }): Promise<{ readonly kind: "copied"; readonly claim?: Claim } | Refused>;
+  }): Promise<({ readonly kind: "copied" } & components["schemas"]["CopiedPurchase"]) | Refused>;
   refusal(body: {
     readonly claim: string;
     readonly attempt: number;

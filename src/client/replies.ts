@@ -4,7 +4,7 @@
  */
 
 import { readData, readOptionalData } from "./answers.ts";
-import { each, type Fields, fields, integer, list, optionalFields, type Parser, text } from "./fields.ts";
+import { each, type Fields, fields, list, optionalFields, type Parser, text } from "./fields.ts";
 import {
   parseBatch,
   parseCluster,
@@ -19,7 +19,6 @@ import {
 } from "./parse.ts";
 import { parseChanges } from "./parse-changes.ts";
 import * as generated from "./parsers.generated.ts";
-import type { Claim } from "./pay-out.ts";
 import { dataOf, lookup, pageOf, result } from "./results.ts";
 import type { WaitingListEntryResult } from "./sale-types.ts";
 import type { FinalReply } from "./sender.ts";
@@ -29,17 +28,6 @@ const listParser =
   <T>(what: string, parse: Parser<T>): Parser<T[]> =>
   (value) =>
     list(value, what).map(parse);
-
-function parseClaim(copy: Fields): Claim {
-  const claim = fields(copy.claim, "the claim");
-  return {
-    id: text(claim, "id"),
-    attempt: integer(claim, "attempt"),
-    payment: text(claim, "payment"),
-    amountMinor: integer(claim, "amountMinor"),
-    key: text(claim, "key"),
-  };
-}
 
 export const changedItem = result("changed", "item", parseItem);
 export const placed = result("placed", "order", parseOrder);
@@ -67,7 +55,7 @@ export const fulfilledOrder = result("fulfilled", "order", parseOrder);
 export const refundedOrder = result("refunded", "order", parseOrder);
 export const changedOrder = result("changed", "order", parseOrder);
 export const copiedPayments = ({ data }: Fields) =>
-  ({ kind: "copied", ...optionalFields(fields(data, "the copy"), { claim: parseClaim }) }) as const;
+  ({ kind: "copied", ...generated.parseCopiedPurchase(data) }) as const;
 export const recordedRefusal = () => ({ kind: "recorded" }) as const;
 export const shippedParcel = result("fulfilled", "order", generated.parsePackingOrder);
 export const changedParcel = result("changed", "order", generated.parsePackingOrder);

@@ -29,7 +29,7 @@ export interface StripeClient {
     list(params: { payment_intent: string; limit: number; expand: string[] }): AsyncIterable<StripeRefund>;
     create(
       params: { payment_intent: string; amount: number; metadata: Record<string, string> },
-      options: { idempotencyKey: string },
+      options: { idempotencyKey: string; maxNetworkRetries: number },
     ): Promise<StripeRefund>;
   };
   readonly disputes: { list(params: { payment_intent: string }): AsyncIterable<StripeDispute> };

@@ -62,7 +62,9 @@ export function stripeProvider(stripe: StripeClient): Required<PaymentProvider> 
       for await (const dispute of stripe.disputes.list({ payment_intent }))
         if (!allowsRefund(dispute)) return "refused";
       const params = { payment_intent, amount, metadata: { bazaar_key: idempotencyKey } };
-      return await stripe.refunds.create(params, { idempotencyKey }).catch((error: StripeError) => {
+      // A retry by the package could be refused while its first request is still on its way.
+      const options = { idempotencyKey, maxNetworkRetries: 0 };
+      return await stripe.refunds.create(params, options).catch((error: StripeError) => {
         // These are 400, 402 and 404, without rate limits and conflicts of keys.
         if (error.type === "StripeInvalidRequestError" || error.type === "StripeCardError") return "refused";
         throw error;

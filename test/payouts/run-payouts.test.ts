@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as fc from "fast-check";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { BazaarClient, type RunPayoutsOptions } from "../../src/client/index.ts";
+import { payOut } from "../../src/client/pay-out.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import type { WorldOptions } from "../../src/processes/frontend/test-support/fake-world.test-support.ts";
 import { done, openStripeShop, sum } from "./stripe-shop.ts";
@@ -287,18 +288,77 @@ test("without a webhook, the program notices an ended refund, a late failure and
   );
 });
 
-test("after a restore, refunds from before its moment are paid, but none from before the start", async (t) => {
-  const restoration = { backupPosition: 1_000, backupOrders: 3, resumedAfter: 2_000 };
-  const { buy, start, market, exchange, disk, errors } = await openShop(t, { restorations: [restoration] });
+test("the program pays no refund from before its start, even after another change of the order", async (t) => {
+  const { buy, start, market, exchange, refundInDashboard } = await openShop(t);
   const [early, late] = [await buy(), await buy()];
   const paidInCash = await exchange(early.number, 1_800);
   const step = start({ start: market.position });
   await market.changeOrder(paidInCash, { metadata: { address: "1 High St" } });
+  await refundInDashboard(early.session, 1);
   await late.refund(10);
+  await step();
+  assert.deepEqual([early.transfers(), late.transfers()], [[1], [10]]);
+});
+
+test("after a restore, the program continues at the backup's position, and leaves older debts to staff", async (t) => {
+  const restoration = { backupPosition: 1_000, backupOrders: 3, resumedAfter: 2_000 };
+  const { buy, start, disk, errors } = await openShop(t, { restorations: [restoration] });
+  const [order, step] = [await buy(), start()];
+  await order.refund(10);
   disk.position = "1500";
   await step();
-  await step();
-  assert.deepEqual([early.transfers(), late.transfers(), errors], [[], [10], [undefined]]);
+  assert.deepEqual([disk.position, errors], ["1000", [undefined]]);
+  await order.shows([], "unchecked");
+});
+
+test("a round that has taken over ten minutes neither copies nor asks", async (t) => {
+  const { buy, market, provider } = await openShop(t);
+  const { number, refund, session } = await buy();
+  await refund(10);
+  const claim = { id: "1", attempt: 1, payment: session.payment, amountMinor: 10, key: "key" };
+  const [calls, end] = [[] as string[], new Error("The request is sent.")];
+  const durationsMs = [600_001, 300_000, 300_001, 300_000, 300_000];
+  let nowMs = 0;
+  function call<T>(name: string, result: T): Promise<T> {
+    calls.push(name);
+    nowMs += durationsMs.shift() ?? 0;
+    return Promise.resolve(result);
+  }
+  const paying = payOut(
+    {
+      purchase: () => market.purchase(number),
+      copy: () => call("copy", { kind: "copied", claim } as const),
+      refusal: () => assert.fail("nothing was refused"),
+      nowMs: () => nowMs,
+    },
+    { ...provider, payments: () => call("read", []), refund: () => Promise.reject(end) },
+  );
+  await assert.rejects(paying, end);
+  assert.deepEqual(calls, ["read", "read", "copy", "read", "copy"]);
+});
+
+test("the client records too much money, takes it back, exports the debt and writes it off", async (t) => {
+  const { order, market, provider } = await openShop(t);
+  const number = await order(2_500, { paid: "unpaid" });
+  async function read() {
+    const found = await market.purchase(number);
+    return found.kind === "found" ? found.purchase : assert.fail("no purchase");
+  }
+  await done(market.recordMovement(number, { amountMinor: 3_000, method: "bank", overpaid: true }));
+  assert.deepEqual(await market.payOut(number, provider), {
+    outcome: "stopped",
+    amountMinor: 500,
+    reason: "overpaid",
+  });
+  await done(market.resumePurchase(number, { version: (await read()).version }));
+  assert.deepEqual(await market.payOut(number, provider), { outcome: "by-hand", amountMinor: 500 });
+  await done(market.recordMovement(number, { takesBack: `${(await read()).movements.at(-1)?.id}` }));
+  await done(market.settleByHand(number, { version: (await read()).version, dryRun: true }));
+  assert.deepEqual(await market.payOut(number, provider), { outcome: "shortfall", amountMinor: 2_500 });
+  assert.match(await market.exportPurchasesInNeed({ decimal: "comma" }), /25,00/);
+  await done(market.settleByHand(number, { version: (await read()).version }));
+  assert.deepEqual(await market.payOut(number, provider), { outcome: "settled", amountMinor: 0 });
+  await assert.rejects(market.payOut(number + 1, provider), RangeError);
 });
 
 test("an adapter of 2.0, and the option to record nothing, are refused with the upgrade step", async (t) => {

@@ -77,6 +77,7 @@ test("only a definite refusal counts as one", async (t) => {
     const answer = await shop.provider.refund(payment, 1, "key").catch(() => "unknown");
     assert.equal(answer, expected, `${statusCode} ${type} ${code}`);
   }
+  assert.deepEqual(mock.calls[0]?.arguments[1], { idempotencyKey: "key", maxNetworkRetries: 0 });
 });
 
 test("the adapter names each payment with a late failure or a dashboard refund once", async (t) => {

@@ -10,6 +10,7 @@ import { netBalanceMinor, type Session } from "../../../examples/drop/demo/stand
 import { formatMoney, stripeCurrency } from "../../../examples/drop/shop/currency.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
 import { present } from "../../../src/lib/assert.ts";
+import { resume } from "../../payouts/stripe-shop.ts";
 import { runSuccessfully } from "../market.test-support.ts";
 import { startDropShop, waitTimeoutMs } from "./drop-shop.test-support.ts";
 
@@ -333,6 +334,9 @@ test("the example shop turns every payment into one order or one refund", async 
 
       // Reset the shop's saved positions one after the other, so that it replays the whole feed. It must not refund
       // the cancellation twice.
+      const exchanging = await buy();
+      const debit = await exchanging.buyer.openDifference(await exchange(exchanging.number, 16_900));
+      await pay(debit, "debit");
       await caughtUp();
       await shop.stop("SIGKILL");
       standIn.refundRepliesByKey.clear();
@@ -340,7 +344,7 @@ test("the example shop turns every payment into one order or one refund", async 
       const last = await operator.order({ name: "FishCo", quantity: 1, customer: "last" });
       assert.equal(last.kind, "placed");
       let lookups = 0;
-      standIn.isThrottled = (request) => request.includes("/payment_intents/") && ++lookups === 2;
+      standIn.isThrottled = (request) => request.endsWith(debit.payment) && ++lookups === 1;
       shop = await startShop();
       await shop.says(/^mail to last/m);
       assert.match(shop.output.stderr, /could not process the change feed/);
@@ -364,7 +368,7 @@ test("the example shop turns every payment into one order or one refund", async 
         const { session, number } = await buy();
         session.nextRefund = nextRefund;
         await operator.cancelOrder(number);
-        return session;
+        return Object.assign(session, { number });
       };
       const [slow, failing, refused] = [
         await cancelled("pending"),
@@ -376,22 +380,26 @@ test("the example shop turns every payment into one order or one refund", async 
       standIn.endRefunds(failing, "failed");
       standIn.endRefunds(slow, "succeeded");
       await shop.says(new RegExp(`^refunded ${slow.payment}`, "m"));
-      for (const { payment } of [failing, refused])
+      for (const { number } of [failing, refused])
         await eventually(
           "the alert",
-          () => shop.output.stderr.includes(`check ${payment} by hand`),
+          () => shop.output.stderr.includes(`check order ${number} by hand`),
           waitTimeoutMs,
         );
     },
   );
 
   await t.test(
-    "after the market is restored from an older backup, the shop resumes following the change feed",
+    "after the market is restored from an older backup, the shop resumes following the change feed, and pays an older debt once staff have looked",
     async () => {
       const mailed = async (customer: string): Promise<void> => {
         await operator.order({ name: "FishCo", quantity: 1, customer });
         await shop.says(new RegExp(`^mail to ${customer}`, "m"));
       };
+      const owed = await buy();
+      owed.session.dispute = "needs_response";
+      await operator.cancelOrder(owed.number);
+      await caughtUp();
       await runSuccessfully(market, "backup", market.file("backup"));
       await mailed("lost");
       await market.stop();
@@ -404,6 +412,11 @@ test("the example shop turns every payment into one order or one refund", async 
       const { session, number } = await buy();
       await operator.cancelOrder(number);
       assert.deepEqual(await refunded(session), [15_390]);
+      owed.session.dispute = "won";
+      const { purchases } = await operator.purchasesInNeed({ order: owed.number });
+      assert.deepEqual([purchases[0]?.balance.stop, await refunded(owed.session)], ["unchecked", []]);
+      await resume(operator, owed.number);
+      assert.deepEqual(await refunded(owed.session), [15_390]);
     },
   );
 });

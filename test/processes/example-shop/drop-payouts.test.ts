@@ -10,7 +10,7 @@ import { startDropShop, waitTimeoutMs } from "./drop-shop.test-support.ts";
 test("refunds are paid out once", async (t) => {
   const drop = await startDropShop(t);
   const { operator, standIn, lines, refundInDashboard } = drop;
-  const shop = await drop.startShop();
+  let shop = await drop.startShop();
 
   /** Why the back office lists a purchase, with the amount. */
   async function needOf(order: number): Promise<string> {
@@ -149,6 +149,8 @@ test("refunds are paid out once", async (t) => {
     await order.shows([], /^differs/);
     assert.deepEqual(larger.session.refunds, []);
     await operator.setPayment(order.number, { paid: "provider", reference: `${order.session.payment}` });
+    await order.shows([], /^differs 100$/);
+    await resume(operator, order.number);
     await order.shows([100]);
   });
 
@@ -180,6 +182,9 @@ test("refunds are paid out once", async (t) => {
       await order.refund(490, { of: "shipping" });
       await order.shows([], /shared 490$/);
       await operator.setPayment(copy.order.number, { paid: "unpaid" });
+      // The feed names only the corrected purchase. The program finds the other in the list, each minute and at its start.
+      await shop.stop("SIGKILL");
+      shop = await drop.startShop();
       await order.shows([490]);
       const cheaper = await operator.exchange(order.number, {
         return: lines,
