@@ -71,7 +71,7 @@ export function adviceFor(purchase: Purchase, money: Money): Advice | undefined 
       "settle",
     ],
     unconfirmed: [...refundAdvice[cardRefunds], "settle"],
-    transferring: ["Do not pay it yourself."],
+    transferring: ["Do not pay it yourself. If this lasts for days, check that your payout program runs."],
     failed: [
       "A refund has failed, so look at your provider: wait while a dispute is open, and record a lost one as a chargeback. If the buyer has no money yet, try again, or record it and pay it yourself.",
       "try-again",
@@ -99,7 +99,7 @@ export function adviceFor(purchase: Purchase, money: Money): Advice | undefined 
         ],
     shared: ["Take the payment back on the order to which it does not belong.", "settle"],
     unchecked: [
-      "A restore, a replaced payment or an upgrade has left a doubt, so compare the list of money with your provider, the till and the bank, and add what it lacks.",
+      "A restore, a replaced payment or an upgrade has left a doubt, so compare the list of money with your provider, the till and the bank. Mark what your provider has refunded, and settle by hand if you have already paid the buyer yourself.",
       "mark-refunded",
       "looked",
       "settle",

@@ -13,7 +13,7 @@ export type RefundRow = Partial<Api["OrderReturn"] & Api["OrderRefund"]> &
   Readonly<{ kind: "return" | "refund" | "cancellation"; refundId: number; refundMinor: number }>;
 /** The body of the request. Without `refundMinor`, the market proposes an amount. */
 export type RefundRequest = Partial<
-  Api["NewReturn"] & Pick<RefundRow, "refundId" | "line"> & { of: string; reference: string | undefined }
+  Api["NewReturn"] & Pick<RefundRow, "refundId" | "line" | "reference"> & { of: string }
 >;
 
 const routes = { return: "return", refund: "refunds", cancellation: "cancel", correction: "refunds/correct" };

@@ -138,14 +138,14 @@ async function prepareRefund(office: Office, number: number, kind: RefundAction,
   try {
     return { ...(await prepareAs(asked)), handBack: undefined };
   } catch (error) {
-    const { movement, ...rest } = asked;
+    const { movement, reference, ...rest } = asked;
     const exceedsReceived =
       isRefusal(error, "movement-refused") && error.details.obstacle === "exceeds-received";
     if (!exceedsReceived || !movement || kind === "correction") throw error;
-    const prepared = await prepareAs({ ...rest, paidElsewhere: false, reference: undefined });
+    const prepared = await prepareAs({ ...rest, paidElsewhere: false });
     const minor = prepared.balance?.byHandMinor;
     if (!minor) throw error;
-    return { ...prepared, handBack: { reference: asked.reference, ...movement, amountMinor: -minor } };
+    return { ...prepared, handBack: { reference, ...movement, amountMinor: -minor } };
   }
 }
 

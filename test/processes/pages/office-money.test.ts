@@ -366,7 +366,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
         assert.equal(paidElsewhereMinor, refundedMinor);
       }
       await page.getByRole("row", { name: /^3\. Cancellation, paid elsewhere/ }).waitFor();
-      await page.getByRole("table", { name: "Money" }).getByTitle("Correct refund 1 ").click();
+      await page.getByRole("group", { name: "Money", exact: true }).getByTitle("Correct refund 1 ").click();
       await field("Right amount").fill("5");
       assert.match(await review(), /also gets €45\.00.*You owe the buyer €45\.00/);
       assert.equal((await save("Correct")).paidElsewhereMinor, 6_160);
@@ -468,7 +468,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await press("Review");
     await save("Settle by hand");
     await unsettled.waitFor({ state: "detached" });
-    await page.getByRole("table", { name: "Money" }).getByText("Settled by hand").waitFor();
+    await page.getByRole("group", { name: "Money", exact: true }).getByText("Settled by hand").waitFor();
   });
 
   await t.test(
@@ -501,7 +501,8 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       }
       await page.getByRole("link", { name: "Overview" }).click();
       await page.getByRole("link", { name: "7 days" }).click();
-      await page.getByText("Still unpaid today: €58.00").waitFor();
+      // The other €32.00 are the difference of the first exchange.
+      await page.getByText("Still unpaid today: €90.00").waitFor();
       for (const hasText of ["To ship", "Unsettled"]) await dots.filter({ hasText }).waitFor();
       await enter(order, "Record money", {});
       await choose({ Method: "bank" });

@@ -214,7 +214,7 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
     await open(order, "Erase the customer");
     await dialog.getByText("The buyer owes €50.00.").waitFor();
     await press("Erase for good");
-    await dialog.locator("p.failure").waitFor();
+    await dialog.getByText(/The buyer still owes money: #\d/).waitFor();
     assert.equal((await api("GET", order)).customer, "fay");
     await reopenOffice(page, "/unsettled", secret);
     const [file] = await Promise.all([
