@@ -17,6 +17,7 @@ import { checkOutRelease, needsRelease, programPaths } from "../payouts/old-rele
 import { drawOnRelease, type LoggedEntry, stateHashOf } from "./draw-on-release.ts";
 import { assertKeepsDebt, debtOf, type Money, readMoney } from "./kept-money.ts";
 import type { OlderHistory } from "./older-history.ts";
+import { LostConnection } from "./provider.ts";
 
 type Drawn = Awaited<ReturnType<typeof drawOnRelease>>;
 
@@ -45,7 +46,12 @@ async function payOutAfterUpgrade(world: World, client: BazaarClient, drawn: Dra
   const read = async () => (await (await fetch(world.url + path)).json()).data;
   const payOut = async (): Promise<string> => {
     const before = provider.refunds.length;
-    const { outcome } = await client.payOut(history.first, provider.adapter());
+    const { outcome } = await client.payOut(history.first, provider.adapter()).catch((error) => {
+      // A refund of a replaced payment may have used the key. The claim stays open until the provider forgets that.
+      assert.ok(error instanceof LostConnection, error);
+      provider.forgetKeys(history.ownPayments);
+      return client.payOut(history.first, provider.adapter());
+    });
     const made = provider.refunds.slice(before);
     for (const { payment } of made) assert.ok(history.ownPayments.includes(payment), "a stranger was paid");
     assert.ok(made.length === 0 || dueMinor() >= 0, `${JSON.stringify(made)} is ${-dueMinor()} too much`);
@@ -86,7 +92,7 @@ async function checkUpgrade(drawn: Drawn, seed: number, met: Set<string>): Promi
       const purchaseIn = ({ purchases }: Money) => present(purchases[i], "a purchase");
       try {
         for (const money of [underOlderRules, today])
-          met.add(assertKeepsDebt(purchaseIn(answers), purchaseIn(money)));
+          met.add(assertKeepsDebt(purchaseIn(answers), purchaseIn(money), history.confirmedMinor));
         for (const run of await payOutAfterUpgrade(world, client, drawn, i)) met.add(run);
       } catch (error) {
         failures.push(describeFailure(seed, history, error, purchaseIn(answers), purchaseIn(today)));

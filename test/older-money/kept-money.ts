@@ -47,8 +47,15 @@ export async function readMoney(url: string, orders: readonly number[]): Promise
 export const debtOf = ({ balance: { owedBy, amountMinor = 0 } }: ShownPurchase): number =>
   owedBy === "shop" ? -amountMinor : amountMinor;
 
-/** Asserts that today's purchase follows from what 2.0 has shown, and returns the case that applied. */
-export function assertKeepsDebt(older: ShownPurchase, today: ShownPurchase): string {
+/**
+ * Asserts that today's purchase follows from what 2.0 has shown, and returns the case that applied. `confirmedMinor` is
+ * what the provider had refunded by the last outcome. The figure of 2.0 counts only the outcome `settled`.
+ */
+export function assertKeepsDebt(
+  older: ShownPurchase,
+  today: ShownPurchase,
+  confirmedMinor = older.providerRefundedMinor ?? 0,
+): string {
   const { owedBy, providerRefundsMinor } = older.balance;
   const { stop, unverified } = today.balance;
   if (stop !== undefined || debtOf(today) !== 0) assert.ok(today.need, "it is listed");
@@ -57,15 +64,14 @@ export function assertKeepsDebt(older: ShownPurchase, today: ShownPurchase): str
     assert.ok(stop === "unchecked" || stop === "shared", "a transfer may be under way");
     return "transfer under way";
   }
+  if (owedBy === "unknown" && stop !== undefined && unverified) return "unknown balance";
   const isUnstated = older.payments.some(({ paid, amountMinor }) => paid === "unstated" && amountMinor > 0);
   if (owedBy === "unknown" && (providerRefundsMinor === undefined || isUnstated)) {
     const isAssumed = today.movements?.some(({ method }) => method === "assumed");
-    if (isAssumed && debtOf(today) >= 0 && stop === undefined) return "assumed payment";
-    assert.ok(stop !== undefined && unverified, "an unknown balance is stopped and unverified");
-    return "unknown balance";
+    assert.ok(isAssumed && debtOf(today) >= 0, "an unknown balance is stopped and unverified");
+    return "assumed payment";
   }
-  const unconfirmedMinor =
-    providerRefundsMinor === undefined ? 0 : providerRefundsMinor - (older.providerRefundedMinor ?? 0);
+  const unconfirmedMinor = providerRefundsMinor === undefined ? 0 : providerRefundsMinor - confirmedMinor;
   assert.equal(debtOf(today), debtOf(older) - unconfirmedMinor, "the debt");
   return unconfirmedMinor === 0 ? `owed by ${owedBy}` : "unconfirmed card refund";
 }

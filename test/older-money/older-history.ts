@@ -37,6 +37,8 @@ export class OlderHistory {
   /** The last accepted movement. */
   #moved: { readonly order: number; readonly amountMinor: number; readonly method: string } | undefined;
   hasSettledByHand = false;
+  /** What the provider had refunded, by the last outcome that said what it held. */
+  confirmedMinor = 0;
   readonly name: string;
   readonly #shop: OlderShop;
   readonly #provider: Provider;
@@ -223,6 +225,7 @@ export class OlderHistory {
     this.steps.push(
       `payout ${fate}: ${JSON.stringify({ record, result, made: this.#provider.refunds.slice(before) })}`,
     );
+    await this.#noteConfirmation();
   }
 
   /** Staff make the refunds that the provider lacks in its dashboard, and press "Mark as refunded". They may forget either. */
@@ -246,6 +249,17 @@ export class OlderHistory {
         : { outcome: amountMinor > 0 ? "shortfall" : "settled" };
     const body = { ...found, amountMinor: Math.abs(amountMinor), version, transferKey: payout?.transferKey };
     await this.#post("mark", `/orders/${this.first}/purchase/outcome`, body);
+    await this.#noteConfirmation();
+  }
+
+  async #noteConfirmation(): Promise<void> {
+    const { payout, providerBalanceMinor, payments } = await this.#purchase();
+    if (!payout?.current || payout.outcome === "unknown" || providerBalanceMinor === undefined) return;
+    const heldMinor = providerBalanceMinor + (payout.outcome === "shortfall" ? -1 : 1) * payout.amountMinor;
+    const byCard = payments.filter(
+      ({ order, paid }: Json) => paid === "provider" || (paid === "unstated" && order === this.first),
+    );
+    this.confirmedMinor = sum(byCard.map(({ amountMinor }: Json) => Math.max(0, amountMinor))) - heldMinor;
   }
 
   #failLate(): void {

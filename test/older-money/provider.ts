@@ -44,6 +44,11 @@ export class Provider {
     for (const { payment, deliver } of this.#delayed) if (payments.includes(payment)) deliver();
   }
 
+  forgetKeys(payments: readonly string[]): void {
+    for (const key of this.#requestsByKey.keys())
+      if (payments.some((id) => key.startsWith(`payout-${id}-`))) this.#requestsByKey.delete(key);
+  }
+
   /** Returns false if the key was used for another request. */
   #request(key: string, refund: Omit<Refund, "id">): boolean {
     const request = `${refund.payment} ${refund.amountMinor}`;

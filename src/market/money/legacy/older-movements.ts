@@ -8,7 +8,14 @@ import type { OrderHistory, OrderState } from "../../tables/rows.ts";
 import { sum } from "../allocation/line-shares.ts";
 import type { BookStep } from "../book.ts";
 import type { Movement } from "../movements.ts";
-import { bookEventsOf, chargedAmount, paymentAmount, paymentWay, statedWay } from "../order-payment.ts";
+import {
+  bookEventsOf,
+  chargedAmount,
+  currentDigest,
+  paymentAmount,
+  paymentWay,
+  statedWay,
+} from "../order-payment.ts";
 import { owedAmount, type PurchaseOrders, parentOf } from "../purchase.ts";
 import { balanceOf, isDebtKnown, providerRefundedAmount, reportedDebt } from "./inferred-balance.ts";
 import {
@@ -82,6 +89,13 @@ function lastComparison(states: States) {
     .at(-1);
 }
 
+/** Whether the purchase named payments before this position, and names none of them now. */
+function arePaymentsReplaced(states: States, position: number): boolean {
+  const digestsOf = (some: States) => new Set(some.flatMap((state) => currentDigest(state) ?? []));
+  const before = digestsOf(statesWithPaymentsBefore(states, position));
+  return before.size > 0 && before.isDisjointFrom(digestsOf(states));
+}
+
 /** Whether the older records leave the debt, or what the provider has refunded, in doubt. */
 function isInDoubt(purchase: PurchaseOrders, debtMinor: number): boolean {
   const { states } = purchase;
@@ -113,7 +127,11 @@ export function olderStepsOf({ states: all, missingOrders }: PurchaseOrders): re
   const debtBefore = (position: number): number =>
     debtWithoutRefunds(statesWithPaymentsBefore(states, position));
   const [compared, settlement] = [lastComparison(states), lastSettlementByHand(states)];
-  const refundedMinor = compared ? (reportedDebt(compared) ?? 0) - debtBefore(compared.position) : 0;
+  const confirmedMinor = compared ? (reportedDebt(compared) ?? 0) - debtBefore(compared.position) : 0;
+  // As in the book, refunds go with a payment that is replaced, and a person must look.
+  const isReplaced =
+    confirmedMinor > 0 && compared !== undefined && arePaymentsReplaced(states, compared.position);
+  const refundedMinor = isReplaced ? 0 : confirmedMinor;
   const writtenOffMinor = settlement ? debtBefore(settlement.position) + refundedMinor : 0;
   if (compared !== undefined) {
     const { position, at, outcome, cause } = compared;
@@ -130,6 +148,7 @@ export function olderStepsOf({ states: all, missingOrders }: PurchaseOrders): re
     steps.push({ position, movements: [{ ...movement, method: "written-off", state: "done" }] });
   }
   const debtMinor = debtWithoutRefunds(states) + refundedMinor - writtenOffMinor;
-  if (isInDoubt({ states, missingOrders }, debtMinor)) steps.push({ position: end - 0.5, stop: "unchecked" });
+  if (isReplaced || isInDoubt({ states, missingOrders }, debtMinor))
+    steps.push({ position: end - 0.5, stop: "unchecked" });
   return steps;
 }
