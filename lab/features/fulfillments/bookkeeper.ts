@@ -1,16 +1,18 @@
 /**
- * The mail-order shop's bookkeeper says how orders were paid, moves money, and records outcomes. It works between the rounds, when
- * nobody else changes an order, and checks each purchase against what it has said so far.
+ * The mail-order shop's bookkeeper says how orders were paid, moves money, and runs a payout program by hand. It works
+ * between the rounds, when nobody else changes an order, and checks each purchase against what it has done so far.
  */
 
 import type { components } from "../../../src/client/api.generated.ts";
 import { present } from "../../../src/lib/assert.ts";
-import type { Clients } from "../../sim/market/clients.ts";
+import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import type { Reply } from "../../sim/world/http-client.ts";
 import { sum } from "./model-actions.ts";
 import { assertMatchesModel } from "./model-assertion.ts";
+import { sumAmounts } from "./model-cash.ts";
+import type { ShopModel } from "./model-shop.ts";
 
 interface Statement {
   readonly paid: string;
@@ -18,9 +20,24 @@ interface Statement {
   readonly amountMinor?: number;
 }
 
+interface ProviderPayment {
+  readonly id: string;
+  readonly receivedMinor: number;
+  readonly refunds: { id: string; amountMinor: number; state: "done"; key: string }[];
+}
+
 type Api = components["schemas"];
-type Purchase = Api["Purchase"] & Required<Pick<Api["Purchase"], "balance" | "payments" | "sharedWith">>;
+type Purchase = Api["Purchase"];
 type Send = (request: Request, key?: string) => Promise<Reply>;
+
+export const bookkeepingSituations = {
+  stated: "a payment was stated",
+  moved: "money was moved outside the provider",
+  takenBack: "a movement was taken back",
+  writtenOff: "a debt was written off",
+  refunded: "the provider made a claimed refund",
+  refused: "the provider refused a claimed refund",
+} as const;
 
 const statements: readonly Statement[] = [
   { paid: "elsewhere" },
@@ -30,131 +47,206 @@ const statements: readonly Statement[] = [
   { paid: "provider", reference: "card-2", amountMinor: 100 },
 ];
 
-export function createBookkeeper(clients: Clients, send: Send) {
+const standingOf = ({ movements }: Purchase): Purchase["movements"] =>
+  movements.filter((row) => row.state !== "failed" && (row.takesBack ?? row.takenBackBy) === undefined);
+
+export function createBookkeeper(
+  { clients, reached }: SimulationContext<string>,
+  send: Send,
+  shop: ShopModel,
+) {
   const { schedule } = clients;
   const stated = new Map<number, Statement>();
-  const settledByHand = new Set<number>();
-  /** The accepted movements. They are the only money that the shop books as `bank`. */
-  const movements: { readonly order: number; readonly amountMinor: number }[] = [];
-  let failures = 0;
-
-  /** Money moves up to the debt, and in its direction. If a program claims the same version, exactly one of them wins. */
-  async function moveMoney(order: number): Promise<void> {
-    const { version, balance } = await readChecked(order);
-    const { owedBy, amountMinor: debtMinor = 0 } = balance;
-    const size = schedule.pick([debtMinor + 1, debtMinor, Math.ceil(debtMinor / 3)]) || 1;
-    const amountMinor = owedBy === "shop" ? -size : size;
-    const claim = { version, outcome: "unknown", reason: "transferring", amountMinor: ++failures };
-    const [status, ...claims] = await Promise.all([
-      post(order, "movements", { version, amountMinor, method: "bank" }),
-      ...(schedule.chance(0.3) ? [post(order, "purchase/outcome", claim)] : []),
-    ]);
-    assertMatchesModel(
-      `the status of a movement of ${amountMinor} against ${JSON.stringify(balance)}, beside the claims ${claims}`,
-      status,
-      size <= debtMinor && !claims.includes(200) ? 200 : 409,
-    );
-    if (status === 200) movements.push({ order, amountMinor });
-  }
+  /** The accepted movements and their take-backs. They are the only money that the shop books as `bank`. */
+  const transfers: { readonly order: number; readonly amountMinor: number }[] = [];
+  /** The provider's books. It has received what the market showed when the payment was first read. */
+  const providerPayments = new Map<string, ProviderPayment>();
 
   async function statePayment(number: number): Promise<void> {
-    const statement = schedule.pick(statements);
-    const status = await post(number, "payment", statement);
-    if (status === 422 && (await exceedsCharge(number, statement))) return;
-    assertMatchesModel("the status of a stated payment", status, 200);
+    const [statement, { balance }] = [schedule.pick(statements), await readChecked(number)];
+    const { totalMinor, grandTotalMinor = totalMinor, exchange } = await read(`/orders/${number}`);
+    const chargeMinor: number = exchange?.differenceMinor ?? grandTotalMinor;
+    const { status, error } = await post(number, "payment", statement);
+    // A negative difference that is paid elsewhere hands money back, which the shop may not have.
+    const mayBeRefused = error?.obstacle === "further-payment" ? balance.owedBy === "buyer" : chargeMinor < 0;
+    if (error?.reason === "movement-refused" && mayBeRefused) return;
+    const exceedsCharge = statement.amountMinor !== undefined && statement.amountMinor > chargeMinor;
+    assertMatchesModel(
+      `the status of a stated payment, ${error?.obstacle}`,
+      status,
+      exceedsCharge ? 422 : 200,
+    );
+    if (exceedsCharge) return;
     // A statement without an amount keeps the earlier one.
     const amountMinor = stated.get(number)?.amountMinor;
     stated.set(number, { ...(amountMinor !== undefined && { amountMinor }), ...statement });
+    reached(bookkeepingSituations.stated);
   }
 
-  /** A program and staff have seen the same version, so exactly one of their outcomes is recorded. */
-  async function raceOutcomes(number: number): Promise<void> {
-    const { version, payments } = await readChecked(number);
-    // A transfer needs a payment's id, and the market stores its key with the order that names one.
-    const key = payments.some(({ reference }) => reference !== undefined) ? `key-${version}` : undefined;
-    const failure = { outcome: "failed", amountMinor: ++failures, transferKey: key };
-    const statuses = await Promise.all([
-      post(number, "purchase/settle", { version }),
-      post(number, "purchase/outcome", { version, ...failure }),
+  /** Money moves in the debt's direction, up to what staff may pay. A program may copy the same version at once. */
+  async function moveMoney(order: number): Promise<void> {
+    const purchase = await readChecked(order);
+    const { version, balance } = purchase;
+    const { owedBy, amountMinor: debtMinor = 0, byHandMinor = 0 } = balance;
+    const size = schedule.pick([debtMinor + 1, debtMinor, Math.ceil(debtMinor / 3)]) || 1;
+    const amountMinor = owedBy === "shop" ? -size : size;
+    const isAssumed = standingOf(purchase).some(({ method }) => method === "assumed");
+    const isAllowed = !isAssumed && size <= (owedBy === "shop" ? byHandMinor : debtMinor);
+    const [{ status, error }, copied] = await Promise.all([
+      post(order, "movements", { version, amountMinor, method: "bank" }),
+      schedule.chance(0.3) ? copyProvider(order, purchase) : undefined,
     ]);
-    assertMatchesModel("the statuses of two outcomes for one version", statuses.toSorted(), [200, 409]);
-    const isSettled = statuses[0] === 200;
-    if (isSettled) settledByHand.add(number);
-    const { outcome, current, transferKey } = present((await readChecked(number)).payout, "an outcome");
+    const isOvertaken =
+      copied?.data?.claim || (copied?.status === 200 && error?.reason === "purchase-changed");
     assertMatchesModel(
-      `the outcome of order ${number}`,
-      [outcome, current, transferKey],
-      isSettled ? ["settled", true, undefined] : ["failed", true, failure.transferKey],
+      `the status of a movement of ${amountMinor} against ${JSON.stringify(balance)}, beside ${JSON.stringify(copied)}`,
+      status,
+      isAllowed && !isOvertaken ? 200 : 409,
     );
+    if (status !== 200) return;
+    transfers.push({ order, amountMinor });
+    reached(bookkeepingSituations.moved);
   }
 
-  async function exceedsCharge(number: number, { amountMinor }: Statement): Promise<boolean> {
-    const { body } = await send({ method: "GET", url: `/orders/${number}` });
-    const { totalMinor, grandTotalMinor = totalMinor, exchange } = JSON.parse(body).data;
-    return amountMinor !== undefined && amountMinor > (exchange?.differenceMinor ?? grandTotalMinor);
+  async function takeBackTransfer(number: number): Promise<void> {
+    const row = standingOf(await readChecked(number)).findLast(({ method }) => method === "bank");
+    if (row === undefined) return;
+    const { status } = await post(number, "movements", { takesBack: row.id });
+    assertMatchesModel("the status of a take-back", status, 200);
+    transfers.push({ order: row.order, amountMinor: -row.amountMinor });
+    reached(bookkeepingSituations.takenBack);
   }
 
-  function movedFor(orders: readonly number[]): number {
-    return sum(movements.map(({ order, amountMinor }) => (orders.includes(order) ? amountMinor : 0)));
+  function copyProvider(number: number, purchase: Purchase) {
+    const payments = purchase.references.map((id) => {
+      const own = standingOf(purchase).filter(({ reference }) => reference === id);
+      return providerPayments.getOrInsert(id, { id, receivedMinor: sumAmounts(own), refunds: [] });
+    });
+    return post(number, "purchase/copy", { version: purchase.version, payments });
   }
+
+  /** Asks the provider for each claim, and leaves none open. No claim exceeds the debt, or repeats a refund's key. */
+  async function payOut(number: number): Promise<void> {
+    for (;;) {
+      const { status, data } = await copyProvider(number, await readChecked(number));
+      assertMatchesModel("the status of a copy", status, 200);
+      const copied = await readChecked(number);
+      const { claim } = data;
+      const open = copied.movements
+        .filter((row) => row.claim)
+        .map(({ id, amountMinor }) => [id, -amountMinor]);
+      assertMatchesModel("the open claims", open, claim ? [[claim.id, claim.amountMinor]] : []);
+      if (claim === undefined) return;
+      const { refunds } = present(providerPayments.get(claim.payment), "the claim's payment");
+      assertMatchesModel(
+        `whether the claim ${JSON.stringify(claim)} exceeds the debt, or has a spent key`,
+        [copied.balance.owedBy === "buyer", refunds.some(({ key }) => key === claim.key)],
+        [false, false],
+      );
+      if (schedule.chance(0.3)) {
+        await post(number, "purchase/refusal", { claim: claim.id, attempt: claim.attempt });
+        // An attempt that a movement's rival was granted has not been refused yet.
+        if (claim.attempt > 1) await post(number, "purchase/refusal", { claim: claim.id, attempt: 1 });
+        assertMatchesModel("the stop after a refusal", (await readChecked(number)).balance.stop, "failed");
+        reached(bookkeepingSituations.refused);
+      } else {
+        refunds.push({
+          id: `refund-${claim.id}`,
+          amountMinor: claim.amountMinor,
+          state: "done",
+          key: claim.key,
+        });
+        reached(bookkeepingSituations.refunded);
+      }
+    }
+  }
+
+  /** Two of the staff have seen the same version, so exactly one of their changes is recorded. */
+  async function raceWriteOff(number: number): Promise<void> {
+    const { version, balance } = await readChecked(number);
+    const replies = await Promise.all(
+      ["settle", "resume"].map((path) => post(number, `purchase/${path}`, { version })),
+    );
+    const statuses = replies.map(({ status }) => status);
+    assertMatchesModel("the statuses of two changes of one version", statuses.toSorted(), [200, 409]);
+    const { owedBy, amountMinor } = (await readChecked(number)).balance;
+    assertMatchesModel(
+      `the debt of order ${number}`,
+      [owedBy, amountMinor],
+      statuses[0] === 200 ? ["nobody", undefined] : [balance.owedBy, balance.amountMinor],
+    );
+    if (statuses[0] === 200) reached(bookkeepingSituations.writtenOff);
+  }
+
+  const transfersOf = (orders: readonly number[]) => transfers.filter(({ order }) => orders.includes(order));
 
   async function readChecked(number: number): Promise<Purchase> {
-    const { body } = await send({ method: "GET", url: `/orders/${number}/purchase` });
-    const purchase: Purchase = JSON.parse(body).data;
-    const { orders, payments, sharedWith, providerBalanceMinor } = purchase;
-    for (const shown of payments) {
-      const own = stated.get(shown.order);
-      // A part that was paid elsewhere is shown together with the money that has come in since.
-      const sinceMinor = own?.paid === "elsewhere" ? movedFor([shown.order]) : 0;
-      const expected = sinceMinor > 0 ? { paid: "elsewhere" } : own;
-      assertMatchesModel(`the payment of order ${shown.order}`, shown, { ...shown, ...expected });
-    }
+    const purchase: Purchase = await read(`/orders/${number}/purchase`);
+    const { orders, payments, sharedWith, references, movements, chargeMinor, balance } = purchase;
+    // A payment is shown together with the money that has come in since.
+    for (const shown of payments.filter(({ order }) => transfersOf([order]).length === 0))
+      assertMatchesModel(`the payment of order ${shown.order}`, shown, {
+        ...shown,
+        ...stated.get(shown.order),
+      });
+    const { owedBy, amountMinor = 0 } = balance;
     assertMatchesModel(
-      `the money that has moved for order ${number}`,
-      purchase.movedMinor ?? 0,
-      movedFor(orders),
+      `the charge, the transfers and the debt of order ${number}`,
+      [
+        chargeMinor,
+        sumAmounts(movements.filter(({ method }) => method === "bank")),
+        owedBy === "shop" ? -amountMinor : amountMinor,
+      ],
+      [
+        sum(orders.map((order) => present(shop.orders.get(order), "an order").balanceMinor)),
+        sumAmounts(transfersOf(orders)),
+        chargeMinor - sumAmounts(movements.filter(({ state }) => state !== "failed")),
+      ],
     );
-    const own = orders.flatMap((order) => stated.get(order)?.reference ?? []);
     const isShared = [...stated].some(
-      ([order, { reference = "" }]) => !orders.includes(order) && own.includes(reference),
+      ([order, { reference = "" }]) => !orders.includes(order) && references.includes(reference),
     );
-    assertMatchesModel(
-      `whether order ${number} shares a payment, and whether its payouts are stopped`,
-      [sharedWith.length > 0, providerBalanceMinor === undefined],
-      [isShared, isShared || orders.some((order) => settledByHand.has(order))],
-    );
+    assertMatchesModel(`whether order ${number} shares a payment`, sharedWith.length > 0, isShared);
     return purchase;
   }
 
-  async function post(number: number, path: string, body: object): Promise<number> {
+  async function read(url: string) {
+    return JSON.parse((await send({ method: "GET", url })).body).data;
+  }
+
+  async function post(number: number, path: string, body: object) {
     const request = jsonRequest("POST", `/orders/${number}/${path}`, body);
-    return (await send(request, clients.newIdempotencyKey())).status;
+    const reply = await send(request, clients.newIdempotencyKey());
+    return { status: reply.status, ...JSON.parse(reply.body) };
   }
 
   return {
     get hasMovedMoney(): boolean {
-      return movements.length > 0;
+      return transfers.length > 0;
     },
 
     async workOn(number: number): Promise<void> {
-      if (schedule.chance(0.3)) return await raceOutcomes(number);
-      // Once money has moved, a statement may be refused.
       const { orders } = await readChecked(number);
-      if (!movements.some(({ order }) => orders.includes(order))) await statePayment(number);
-      if (!orders.some((order) => settledByHand.has(order))) await moveMoney(number);
-    },
-
-    /** Reads the revisions of a purchase's orders, which the bookkeeper's work can raise. */
-    async readRevisions(number: number): Promise<readonly (readonly [order: number, revision: number])[]> {
-      const read = async (order: number): Promise<readonly [number, number]> => {
-        const { body } = await send({ method: "GET", url: `/orders/${order}` });
-        return [order, JSON.parse(body).data.revision ?? 0];
-      };
-      return await Promise.all((await readChecked(number)).orders.map(read));
+      for (const order of orders) shop.ordersWithOwnBooks.add(order);
+      // Once money has moved, a statement may count it again, and is then refused.
+      if (transfersOf(orders).length === 0 && schedule.chance(0.7)) await statePayment(number);
+      await moveMoney(number);
+      await payOut(number);
+      if (schedule.chance(0.3)) await takeBackTransfer(number);
+      if (schedule.chance(0.3)) await raceWriteOff(number);
+      await Promise.all(
+        orders.map(async (order) =>
+          shop.revisions.set(order, (await read(`/orders/${order}`)).revision ?? 0),
+        ),
+      );
     },
 
     async checkEverything(): Promise<void> {
-      await Promise.all([...stated.keys(), ...settledByHand].map((number) => readChecked(number)));
+      await Promise.all(
+        [...new Set([...stated.keys(), ...transfers.map(({ order }) => order)])].map((number) =>
+          readChecked(number),
+        ),
+      );
     },
 
     /** Checks that the cash book has each movement once. */
@@ -164,7 +256,7 @@ export function createBookkeeper(clients: Clients, send: Send) {
         rows.flatMap(({ order, bankMinor }) =>
           bankMinor === undefined ? [] : { order, amountMinor: bankMinor },
         ),
-        movements,
+        transfers,
       );
     },
   };

@@ -85,6 +85,8 @@ export function createShopModel() {
   const offers = new Map<string, { readonly customer: string; readonly piece: Piece }>();
   const importedParcels: ParcelRow[] = [];
   const revisions = new Map<number, number>();
+  /** The orders whose purchase may have got less than its charge, or may have been refunded by the provider. */
+  const ordersWithOwnBooks = new Set<number>();
 
   function revisionOf(number: number): number {
     return revisions.get(number) ?? 0;
@@ -228,6 +230,12 @@ export function createShopModel() {
     });
   }
 
+  /** Whether the action may hand back money that the shop does not have. An order that was paid in full always has it. */
+  function mayExceedReceipts(action: Action): boolean {
+    const handsBack = action.kind === "correct" || ("mark" in action && action.mark.paidElsewhere === true);
+    return handsBack && "number" in action && ordersWithOwnBooks.has(action.number);
+  }
+
   function makeOffers(): void {
     for (const [id, customer] of waitingCustomers) {
       const [piece] = shelf.findPieces(badgeLine.name, undefined, "free");
@@ -317,7 +325,7 @@ export function createShopModel() {
 
   function planExchange(
     order: Order,
-    { back, basket, offer = "" }: Extract<Action, { kind: "exchange" }>,
+    { number, back, basket, offer = "" }: Extract<Action, { kind: "exchange" }>,
   ): ModelUpdate {
     const units = order.unitsToReturn(back);
     if (units === undefined) return undefined;
@@ -341,6 +349,7 @@ export function createShopModel() {
       if (offered) offered.piece.state = "free";
       const metadata = { ...order.metadata, ...basket.metadata };
       sell(shown.number, reserveOrder({ ...basket, metadata }, shown));
+      ordersWithOwnBooks.add(number).add(shown.number);
     };
   }
 
@@ -376,6 +385,7 @@ export function createShopModel() {
     checkOrder,
     revisionOf,
     revisions,
+    ordersWithOwnBooks,
     importedParcels,
     offers,
     waitingCustomers,
@@ -402,6 +412,7 @@ export function createShopModel() {
         const isRight =
           effect === undefined ||
           answer === "max-quantity-exceeded" ||
+          (answer === "movement-refused" && mayExceedReceipts(action)) ||
           // A delayed copy of a delivery's request can lock the items in a later round.
           (answer === "import-in-progress" && ["count", "deliver"].includes(action.kind));
         assert(isRight, () => `refused as ${answer}, though possible: ${JSON.stringify(action)}`);

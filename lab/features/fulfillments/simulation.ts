@@ -34,7 +34,7 @@ import { hasLinkedItems } from "../items/locations/simulation.ts";
 import { hasSaleDates } from "../items/simulation.ts";
 import { sellsScarceGoods } from "../waiting-room/simulation.ts";
 import { operatorToken, withOperatorToken } from "../waiting-room/storefront.ts";
-import { createBookkeeper } from "./bookkeeper.ts";
+import { bookkeepingSituations, createBookkeeper } from "./bookkeeper.ts";
 import { drawParcelTable, drawRound } from "./draw-actions.ts";
 import { type Action, type ReplyData, shopItemNames, shopItems } from "./model-actions.ts";
 import { checkFeed, type FeedChange } from "./model-feed.ts";
@@ -72,8 +72,6 @@ const furtherSituations = {
   freed: "a correction freed money",
   reallocated: "a refund was allocated anew",
   paidElsewhere: "a refund was paid elsewhere",
-  bookkeeping: "a payment or an outcome was recorded",
-  moved: "money was moved outside the provider",
   importRepeated: "a parcel was imported again",
 } as const;
 
@@ -101,7 +99,9 @@ const items = shopItemNames.map((name): ItemDefinition => {
 });
 
 export const simulation: Simulation = {
-  situations: [situations, furtherSituations, deliverySituations].flatMap((table) => Object.values(table)),
+  situations: [situations, furtherSituations, deliverySituations, bookkeepingSituations].flatMap((table) =>
+    Object.values(table),
+  ),
   items: (seed) => (hasMailOrderShop(seed) ? items : []),
   locations: (seed) => (hasMailOrderShop(seed) ? [{ name: "annex", sells: true }] : []),
   frontendSettings: (seed) => (hasMailOrderShop(seed) ? { localToken: operatorToken } : {}),
@@ -124,9 +124,9 @@ const yearMs = 365 * 86_400_000;
 function joinWithMailOrderShop(scene: SimulationContext<string>): Participant {
   const { clients, reached } = scene;
   const { schedule, http, ports } = clients;
-  const bookkeeper = createBookkeeper(clients, sendUntilAnswered);
-  const receivingClerk = createReceivingClerk(scene, sendUntilAnswered);
   const shop = createShopModel();
+  const bookkeeper = createBookkeeper(scene, sendUntilAnswered, shop);
+  const receivingClerk = createReceivingClerk(scene, sendUntilAnswered);
   let isRunning = true;
 
   async function runRounds(): Promise<void> {
@@ -153,12 +153,7 @@ function joinWithMailOrderShop(scene: SimulationContext<string>): Participant {
   async function keepBooks(): Promise<void> {
     const numbers = [...shop.orders.keys()];
     if (numbers.length === 0 || !schedule.chance(bookkeepingChance)) return;
-    const number = schedule.pick(numbers);
-    await bookkeeper.workOn(number);
-    for (const [order, revision] of await bookkeeper.readRevisions(number))
-      shop.revisions.set(order, revision);
-    reached(furtherSituations.bookkeeping);
-    if (bookkeeper.hasMovedMoney) reached(furtherSituations.moved);
+    await bookkeeper.workOn(schedule.pick(numbers));
   }
 
   async function sendAction(
