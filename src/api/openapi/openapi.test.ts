@@ -187,7 +187,11 @@ describe("the OpenAPI document", () => {
           ? (await world.post("/orders", fishOrder)).body.data.number
           : 0;
         // Like an id in the path, a version must be read from the market.
-        if (path.includes("/purchase/")) {
+        if (
+          typeof given === "object" &&
+          Object.hasOwn(given as object, "version") &&
+          path.includes("/purchase/")
+        ) {
           const { data } = (await world.get(`/orders/${order}/purchase`, { headers: localTokenHeaders }))
             .body;
           Object.assign(given as object, { version: Reflect.get(data, "version") });

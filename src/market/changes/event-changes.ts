@@ -8,7 +8,7 @@ import type { OrderNumber } from "../../lib/units.ts";
 import { isOutside } from "../money/movements.ts";
 import { markOf } from "../money/order-amounts.ts";
 import { referenceDigest } from "../money/order-payment.ts";
-import type { MovementRow } from "../tables/book-change.ts";
+import { type MovementRow, movementMethods } from "../tables/book-change.ts";
 import {
   eventFields,
   type OrderEvent,
@@ -132,8 +132,12 @@ function bookInFeed({ order, texts, book }: Omit<Booked, "kind">): readonly Reco
   const others: MovementRow[] = [];
   for (const row of book.movements?.filter(({ isOwn }) => !isOwn) ?? []) {
     const { amountMinor, method, takesBack } = row;
+    const correction = takesBack && {
+      correction: true as const,
+      method: movementMethods.find((each) => each === method),
+    };
     if (isOutside(row))
-      shown.push({ kind: "money-moved", order, amountMinor, ...(takesBack && { correction: true }) });
+      shown.push({ kind: "money-moved", order, amountMinor, ...correction } as RecordedEvent);
     else if (method === "written-off" && !takesBack)
       shown.push({ kind: "purchase-settled", order, failedMinor: 0 });
     else others.push(row);

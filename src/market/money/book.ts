@@ -104,10 +104,10 @@ interface Ledger {
   isWrittenOff: boolean;
 }
 
-function addMovement(ledger: Ledger, movement: Movement): void {
+function addMovement(ledger: Ledger, movement: Movement, newStop: Stop | undefined): void {
   const { entries, doubts } = ledger;
   const { id, takesBack = "", state, amountMinor, keyCount, at } = movement;
-  entries.set(id, { ...movement, under: stops.find((stop) => doubts.has(stop)) });
+  entries.set(id, { ...movement, under: stops.find((stop) => stop === newStop || doubts.has(stop)) });
   if (state !== "failed") ledger.movedMinor += amountMinor;
   if (keyCount !== undefined)
     ledger.claim = { ...movement, attempts: 0, refusedAttempts: [], lastAttemptAt: at };
@@ -129,7 +129,7 @@ function applyStep(ledger: Ledger, step: BookStep): void {
     if (change.id === ledger.claim?.id) ledger.claim = undefined;
     if (change.state === "failed") ledger.isWrittenOff = false;
   }
-  for (const movement of movements) addMovement(ledger, movement);
+  for (const movement of movements) addMovement(ledger, movement, stop);
   const { claim } = ledger;
   if (claim && step.attempt) [claim.attempts, claim.lastAttemptAt] = [step.attempt, step.at ?? claim.at];
   if (claim && step.refusedAttempt) claim.refusedAttempts = [...claim.refusedAttempts, step.refusedAttempt];
@@ -168,7 +168,8 @@ function stopOf(
     shared: purchase.isShared && !isWrittenOff,
     // A claim that is no longer owed may or may not be paid, so nobody must collect that debt yet.
     unchecked: doubts.has("restore") || isTooLarge || (claim !== undefined && debtMinor > 0),
-    "no-payment": (isAssumed || isErased) && debtMinor < 0,
+    "no-payment":
+      (isAssumed || isErased) && (debtMinor < 0 || standing.some(({ state }) => state === "pending")),
   };
   return stops.find((stop) => doubts.has(stop) || derived[stop]);
 }

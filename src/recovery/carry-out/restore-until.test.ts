@@ -6,13 +6,13 @@ import { findItem, idempotencyKeyId, named, order, tick } from "../../app/fixtur
 import { endImport } from "../../app/reserved-stock.ts";
 import { type Command, latestRules } from "../../app/schema.ts";
 import { importRow } from "../../features/imports/import-rows.ts";
-import { purchaseForApi } from "../../features/orders/shown-purchase.ts";
 import { waitingListTable } from "../../features/waiting-lists/tables.ts";
 import { salesTable, toPublicSale } from "../../features/waiting-room/tables.ts";
 import { webhooksTable } from "../../features/webhooks/tables.ts";
 import { ByteWriter } from "../../lib/bytes.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { itemId, orderNumber, position } from "../../lib/units.ts";
+import { bookOf } from "../../market/money/book.ts";
 import { marketState, rowsOf } from "../../market/state/market.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { findAllChanges } from "../../storage/store/all-pages.test-support.ts";
@@ -296,7 +296,7 @@ test("a point-in-time restore repeats the erasure of a purchase that names no cu
   );
 });
 
-test("a payment stays shared with an order that a restore drops, until staff name it again", async (t) => {
+test("a payment that an order shared before a restore dropped it is unchecked, until staff have looked", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const paidWith = (reference: string) => ({ ...buy(), reference, customer: reference });
   const correct = (number: number, reference: string): Command => ({
@@ -318,12 +318,17 @@ test("a payment stays shared with an order that a restore drops, until staff nam
   const restored = await shop.restore(moment);
   const sharing = async (): Promise<readonly string[]> =>
     (await restored.state.store.ordersNumbered([0, 1, 2].map(orderNumber))).map((state) => {
-      const shown = purchaseForApi({ states: state ? [state] : [], missingOrders: [] }, [], undefined);
-      return shown.providerBalanceMinor === undefined ? `shared with ${shown.sharedWith}` : "payable";
+      return bookOf({ states: state ? [state] : [], missingOrders: [] }).stop ?? "payable";
     });
-  assert.deepEqual(await sharing(), ["shared with 3", "shared with 4", "payable"]);
-  await restored.run(correct(0, "plain"));
-  assert.deepEqual(await sharing(), ["payable", "shared with 4", "payable"]);
+  assert.deepEqual(await sharing(), ["unchecked", "unchecked", "payable"]);
+  const context = { orders: [orderNumber(0)], isShared: false };
+  await restored.run({
+    kind: "resume-purchase",
+    id: idempotencyKeyId(9_001),
+    order: orderNumber(0),
+    context,
+  });
+  assert.deepEqual(await sharing(), ["payable", "unchecked", "payable"]);
 });
 
 test("a restore does not repeat an erasure that was refused because of a refused payment", async (t) => {

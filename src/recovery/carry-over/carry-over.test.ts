@@ -12,13 +12,9 @@ import { byDepth, longTest } from "../../lib/depth.test-support.ts";
 import { orderNumber, position } from "../../lib/units.ts";
 import { fulfillmentStateOf } from "../../market/changes/order-units.ts";
 import { createRenderer } from "../../market/changes/renderer.ts";
+import { movementsOf } from "../../market/money/legacy/older-records.ts";
 import { paidElsewhereTotal, refundedTotal, refundSteps } from "../../market/money/order-amounts.ts";
-import {
-  currentDigest,
-  movementsOf,
-  referenceDigest,
-  statedAmount,
-} from "../../market/money/order-payment.ts";
+import { currentDigest, referenceDigest, statedAmount } from "../../market/money/order-payment.ts";
 import { withBreakdowns } from "../../market/money/refund-breakdown.ts";
 import { isFromRestore, isIrreversible } from "../../storage/archive/reading/irreversible.ts";
 import { readChangesAfter } from "../../storage/archive/reading/newest-state.ts";

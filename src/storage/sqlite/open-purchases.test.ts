@@ -3,12 +3,14 @@ import { test } from "node:test";
 import Database from "better-sqlite3";
 import { testSeed } from "../../../scripts/test-seed.ts";
 import { goods, idempotencyKeyId, named, order, Shop } from "../../app/fixture.test-support.ts";
-import { needsStaff, purchaseForApi } from "../../app/purchase-needs.ts";
 import { type Command, decodeCommand, encodeCommand, latestRules } from "../../app/schema.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import { logIndex, type OrderNumber, orderNumber, term } from "../../lib/units.ts";
-import { currentDigest, currentReference } from "../../market/money/order-payment.ts";
-import { isUnsettled } from "../../market/money/purchase.ts";
+import { balanceOf, needOf } from "../../market/money/balance.ts";
+import { bookOf, paymentDigestsOf } from "../../market/money/book.ts";
+import { namedDigestsOf } from "../../market/money/movements.ts";
+import { currentReference } from "../../market/money/order-payment.ts";
+import { hasMoneyChanges } from "../../market/money/purchase.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { findAllOrders } from "../store/all-pages.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
@@ -38,28 +40,19 @@ function scan(orders: readonly OrderState[]) {
   for (const { order } of orders)
     firstOf.set(order.number, firstOf.get(order.details?.exchange?.of ?? -1) ?? order.number);
   const [must, may] = [[] as number[], [] as number[]];
-  const digests = orders.map((state) => currentDigest(state));
   for (const states of Map.groupBy(orders, ({ order }) => firstOf.get(order.number)).values()) {
-    const named = states.filter((state) => currentReference(state)).map((state) => currentDigest(state));
-    const sharers = orders.filter((other, i) => named.includes(digests[i]) && !states.includes(other));
-    const former = states.flatMap((state) =>
-      (state.events ?? []).flatMap((event) => currentDigest(state, event.position) ?? []),
+    const named = paymentDigestsOf(bookOf({ states, missingOrders: [] }));
+    const sharers = orders.filter(
+      (other) => namedDigestsOf(other).some((digest) => named.includes(digest)) && !states.includes(other),
     );
-    const [isNeeded, isNeededIfBlocked] = [[], former.filter((digest) => !named.includes(digest))].map(
-      (blockedPayments) =>
-        needsStaff(
-          purchaseForApi(
-            { states, missingOrders: [], blockedPayments },
-            sharers.map(({ order }) => order.number),
-            "program",
-          ),
-        ),
-    );
-    const unsettled = states.filter(isUnsettled);
+    const needs = (isShared: boolean) => needOf(balanceOf(bookOf({ states, missingOrders: [], isShared })));
+    // From an erased payment, only the background's scan leads to an order that still has the id.
+    const isNeeded = needs(sharers.length > 0 && states.some((state) => currentReference(state)));
+    const unsettled = states.filter(hasMoneyChanges);
     const isShared = sharers.some((other) => currentReference(other));
     const required = unsettled.length === 0 && isShared ? states.slice(0, 1) : unsettled;
     if (isNeeded) must.push(...required.map(({ order }) => order.number));
-    if (isNeeded || isNeededIfBlocked) may.push(...states.map(({ order }) => order.number));
+    if (needs(sharers.length > 0)) may.push(...states.map(({ order }) => order.number));
   }
   return { must, may };
 }
@@ -86,10 +79,12 @@ test("after each few changes, the store finds the purchases that a scan finds to
         { missed: [], needless: [] },
         `BAZAAR_TEST_SEED=${seed}, round ${round}`,
       );
-      sharingCount += orders.filter((each) => !isUnsettled(each) && must.includes(each.order.number)).length;
+      sharingCount += orders.filter(
+        (each) => !hasMoneyChanges(each) && must.includes(each.order.number),
+      ).length;
       wokenCount += dropped.filter((number) => found.includes(number)).length;
       dropped = orders
-        .filter(isUnsettled)
+        .filter(hasMoneyChanges)
         .map(({ order }) => order.number)
         .filter((number) => !found.includes(number));
       droppedCount += dropped.length;
@@ -175,10 +170,9 @@ test("a dropped purchase is read again only when another order names its payment
   send(buy("card"), buy("card"));
   assert.deepEqual(await read(), [102, 101, 7]);
   send({
-    kind: "set-payment",
+    kind: "state-payment",
     order: 102,
-    purchase: [102],
-    sharers: [],
+    context: { orders: [102], isShared: true },
     paid: "provider",
     reference: "other",
   });

@@ -12,8 +12,9 @@ import type Database from "better-sqlite3";
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { balanceOf, needOf } from "../../market/money/balance.ts";
-import { bookOf } from "../../market/money/book.ts";
-import { gatherPurchase, hasMoneyChanges } from "../../market/money/purchase.ts";
+import { bookOf, paymentDigestsOf } from "../../market/money/book.ts";
+import { namedDigestsOf } from "../../market/money/movements.ts";
+import { gatherPurchase, hasMoneyChanges, numbersOf } from "../../market/money/purchase.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { uniteDescending } from "./indexes/payment-index.ts";
 import { sharedPaymentFinder } from "./indexes/shared-payments.ts";
@@ -21,6 +22,8 @@ import { noStateFailure } from "./read-failures.ts";
 import { readState, readUnfinishedCopyHash } from "./tables/tables.ts";
 
 const ordersPerStep = 64;
+/** Once this many payments of dropped purchases are remembered, in about 20 MB, further purchases stay candidates. */
+const droppedPaymentsMax = 500_000;
 
 const changedOrdersSql = `${["cancellations", "returns", "order_events", "payment_events"]
   .map((table) => `SELECT position, number FROM ${table} WHERE (position, number) > (+$position, +$number)`)
@@ -50,6 +53,8 @@ export function openPurchaseFinder(
   const sharing = new Set<number>();
   /** The orders that have named each shared payment. Once one of them is erased, only this leads from it to the others. */
   const sharers = new Map<number, Set<number>>();
+  /** A dropped order for each digest of its purchase's payments. */
+  const dropped = new Map<number, number>();
   let lastChange: OrderChange | undefined;
   let isLoaded = false;
 
@@ -80,10 +85,17 @@ export function openPurchaseFinder(
     );
   }
 
-  const scanPayments = sharedPaymentFinder(database, read, ofPayment, (digest, naming, first) => {
-    sharers.getOrInsertComputed(digest, () => new Set()).add(naming);
-    sharing.add(first);
-    addPurchase(first);
+  const scanPayments = sharedPaymentFinder(database, read, ofPayment, {
+    onShared(digest, naming, first) {
+      sharers.getOrInsertComputed(digest, () => new Set()).add(naming);
+      sharing.add(first);
+      add(first);
+    },
+    onNamed(digest) {
+      const number = dropped.get(digest);
+      if (number !== undefined) addPurchase(number);
+      dropped.delete(digest);
+    },
   });
 
   function loadStep(): void {
@@ -96,13 +108,28 @@ export function openPurchaseFinder(
     isLoaded = true;
   }
 
-  /** A purchase that has ever shared a payment stays open, because the other one can change that at any time. */
+  function isShared(own: readonly number[], digest: number, reference: string | undefined): boolean {
+    for (const number of ofPayment(digest, reference, -1, Number.MAX_SAFE_INTEGER)) {
+      const other = own.includes(number) ? undefined : read(number);
+      if (other?.order.side === "buy" && namedDigestsOf(other).includes(digest)) return true;
+    }
+    return false;
+  }
+
   function isOpen(state: OrderState): boolean {
     const { number } = state.order;
     if (!hasMoneyChanges(state) && !sharing.has(number)) return false;
     const purchase = gatherPurchase(number, (each) => (each === number ? state : read(each)));
-    const isShared = purchase.states.some(({ order }) => sharing.has(order.number));
-    return needOf(balanceOf(bookOf({ ...purchase, isShared }))) !== undefined;
+    const [book, own] = [bookOf(purchase), numbersOf(purchase.states)];
+    if (needOf(balanceOf(book)) !== undefined || dropped.size >= droppedPaymentsMax) return true;
+    const digests = paymentDigestsOf(book);
+    if (
+      digests.some((digest) => isShared(own, digest, book.references.get(digest))) &&
+      bookOf({ ...purchase, isShared: true }).stop
+    )
+      return true;
+    for (const digest of digests) dropped.set(digest, number);
+    return false;
   }
 
   return {

@@ -99,6 +99,14 @@ export function movementForApi({ id, quantity, held, committed, location, aside,
   };
 }
 
+/** The actor describes the money that the command has added, and not what it has taken back. */
+function movementOf(change: JournalChange, row: ChangeRow<JournalChange>, actor: RecordedActor | undefined) {
+  if (change.kind === "money-moved" && change.correction && !row.changes.includes(change))
+    return change.method && { method: change.method };
+  const isAbout = change.kind !== "book-changed" && !schema.kindOfChange(change).followsStockRelease;
+  return isAbout ? describedMovement(actor) : undefined;
+}
+
 /** `part` counts the feed's changes that stand for one recorded change. */
 function renderChange(
   renderer: Renderer,
@@ -126,7 +134,7 @@ function renderChange(
       ? details
       : { original: { position: origin, kind: change.kind, number, ...details } };
   const id = `${position}-${kind}-${number}${part === 0 ? "" : `-${part}`}`;
-  const movement = schema.kindOfChange(change).followsStockRelease ? undefined : describedMovement(actor);
+  const movement = movementOf(change, row, actor);
   const json = JSON.stringify({
     id,
     position,

@@ -118,9 +118,18 @@ async function beginPurchase(shop: Shop, buyer: number, upTo: (most: number) => 
       }),
     async () => {
       const path = `POST /orders/${anOrder()}`;
-      await send(`${path}/refunds`, { refundMinor: 1, paidElsewhere: true });
-      const rebooking = { amountMinor: -1, method: "bank", formerMethod: "unspecified" };
-      await send(`${path}/movements`, { ...rebooking, reference: plant(), ...some("note") });
+      const [method, reference] = [upTo(1) ? "bank" : "provider", plant()];
+      await send(`${path}/movements`, { amountMinor: 1, overpaid: true, method, reference, ...some("note") });
+    },
+    async () => {
+      const path = `/orders/${anOrder()}/purchase`;
+      const { version, references } = await send(`GET ${path}`);
+      const payments = [...references, plant()].map((id) => ({
+        id,
+        receivedMinor: 9,
+        refunds: [{ id: plant(), amountMinor: 1, state: "done" }],
+      }));
+      await send(`POST ${path}/copy`, { version, payments });
     },
   ];
   return {

@@ -1,4 +1,4 @@
-/** The law: without `force`, no erasure takes the texts of an order that is still to be shipped or refunded. */
+/** The law: without `force`, no erasure takes the texts of an order that is still to be shipped, paid or refunded. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { testSeed } from "../../../../scripts/test-seed.ts";
@@ -11,8 +11,8 @@ import { shopFor } from "../../../processes/frontend/test-support/shop.test-supp
 
 const forget = "POST /customers/forget";
 const oneUnit = [{ line: 0, quantity: 1 }];
-const unshipped = (number: number) => ({ number, unshipped: true, unpaidRefund: false });
-const unpaid = (number: number) => ({ number, unshipped: false, unpaidRefund: true });
+const unshipped = (number: number) => ({ number, unshipped: true, unpaidRefund: false, unpaid: false });
+const unpaid = (number: number) => ({ number, unshipped: false, unpaidRefund: true, unpaid: false });
 
 async function openShop(t: TestContext, options?: WorldOptions) {
   const shop = await shopFor(t, options);
@@ -20,15 +20,22 @@ async function openShop(t: TestContext, options?: WorldOptions) {
   await add("Lamp", { priceMinor: 100, quantity: 1_000, requiresShipping: true });
   await add("Song", { priceMinor: 100, quantity: 1_000, requiresShipping: false });
   let payments = 0;
+  const refunds = new Map<number, { id: string; amountMinor: number; state: string }[]>();
   return {
     ...shop,
     async buy(name: string, fields: object): Promise<number> {
       const texts = { reference: `pi_${payments++}`, metadata: { address: "1 Elm Street" } };
       return (await ok("POST /orders", { name, quantity: 2, ...texts, ...fields })).number;
     },
-    async report(order: number, outcome: object): Promise<void> {
-      const { version } = await ok(`GET /orders/${order}/purchase`);
-      await ok(`POST /orders/${order}/purchase/outcome`, { version, amountMinor: 0, ...outcome });
+    /** The provider refunds all that is owed or pending, and these refunds get this state. */
+    async report(order: number, state: string): Promise<void> {
+      const { version, references, balance } = await ok(`GET /orders/${order}/purchase`);
+      const made = refunds.getOrInsert(order, []);
+      for (const refund of made) if (refund.state === "pending") refund.state = state;
+      if (balance.owedBy === "shop")
+        made.push({ id: `re_${order}_${made.length}`, amountMinor: balance.amountMinor, state });
+      const payments = [{ id: references[0], receivedMinor: 200, refunds: made }];
+      assert.deepEqual(await ok(`POST /orders/${order}/purchase/copy`, { version, payments }), {});
     },
     /** Erases as far as the market allows, and returns the orders for which it refuses. */
     async erase(subject: object): Promise<unknown> {
@@ -132,13 +139,17 @@ test("the log refuses an erasure of a refused payment's id, whatever the front-e
   assert.match(error.message, new RegExp(`refused for the hold ${hold}`));
 });
 
-test("a buyer's debt, an unstated payment and the cancellation of an unpaid order prevent no erasure", async (t) => {
+test("a buyer's debt prevents an erasure, but an unstated payment and the cancellation of an unpaid order do not", async (t) => {
   const { buy, ok, erase } = await openShop(t);
   const customer = "ann";
   await buy("Song", { customer, reference: undefined });
   for (const name of ["Song", "Lamp"])
     await ok(`POST /orders/${await buy(name, { customer })}/payment`, { paid: "unpaid" });
   await ok("POST /orders/2/cancel", {});
+  assert.deepEqual(await erase({ customer }), [
+    { number: 1, unshipped: false, unpaidRefund: false, unpaid: true },
+  ]);
+  await ok("POST /orders/1/payment", { paid: "elsewhere" });
   assert.deepEqual(await erase({ customer }), []);
 });
 
@@ -152,7 +163,7 @@ test("a payment stays while it may have to refund an exchange that went to someb
   });
   await ok("POST /orders/1/cancel", {});
   assert.deepEqual(await erase({ customer: "ann" }), [unpaid(0)]);
-  await report(0, { outcome: "settled" });
+  await report(0, "done");
   assert.deepEqual(await erase({ customer: "ann" }), []);
 });
 
@@ -182,17 +193,20 @@ test("among drawn histories, an erasure is refused exactly while goods or money 
         await post("cancel", {});
         [toShip, isCancelled, isRefundDue] = [0, true, true];
       } else if (step === 4 && isRefundDue) {
-        await report(number, { outcome: random() < 0.5 ? "failed" : "unknown", amountMinor: 5 });
+        await report(number, random() < 0.5 ? "failed" : "pending");
       } else if (step === 5) {
-        await report(number, { outcome: "settled" });
+        await report(number, "done");
         isRefundDue = false;
       } else if (step === 6) {
+        await report(number, "failed");
         await post("purchase/settle", { version: (await ok(`GET /orders/${number}/purchase`)).version });
         [isRefundDue, isSettledByHand] = [false, true];
       }
     }
     const expected =
-      toShip > 0 || isRefundDue ? [{ number, unshipped: toShip > 0, unpaidRefund: isRefundDue }] : [];
+      toShip > 0 || isRefundDue
+        ? [{ number, unshipped: toShip > 0, unpaidRefund: isRefundDue, unpaid: false }]
+        : [];
     const what = `seed ${testSeed}, round ${round}`;
     assert.deepEqual(await erase(customer ? { customer } : { order: number }), expected, what);
     assert.equal((await ok(`GET /orders/${number}`)).metadata !== undefined, expected.length > 0, what);

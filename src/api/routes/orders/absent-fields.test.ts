@@ -96,7 +96,7 @@ test("a refund with a reference must say how it is paid, but the retry of one th
   for (const request of [refund, `${refund}?dryRun=true`])
     assert.equal((await refused("field-required", request, ticket, newKey)).field, "paidElsewhere");
   await ok(refund, { ...ticket, paidElsewhere: false }, newKey);
-  assert.equal((await ok("GET /orders/0/purchase")).payableMinor, 1);
+  assert.equal((await ok("GET /orders/0/purchase")).balance.byProviderMinor, 1);
 });
 
 test("the exchange of a taxed order needs adjustments, which may be empty", async (t) => {

@@ -182,7 +182,11 @@ describe("exchanges", { concurrency: true }, () => {
     );
     assert.equal((await ok("GET /orders/0")).returns[0].exchangedFor, 1);
     const kinds = async (path: string) => (await ok(`GET ${path}`)).map(({ kind }: { kind: string }) => kind);
-    assert.deepEqual((await kinds("/changes?after=0")).slice(-2), ["units-returned", "order-placed"]);
+    assert.deepEqual((await kinds("/changes?after=0")).slice(-3), [
+      "units-returned",
+      "order-placed",
+      "payment-changed",
+    ]);
     assert.deepEqual(await kinds("/orders/0/history"), ["order-placed", "units-returned"]);
     assert.deepEqual(await kinds("/orders/1/history"), ["order-placed"]);
   });

@@ -1,291 +1,195 @@
+/** What staff can enter into a purchase's book. test/payouts draws whole histories. */
 import assert from "node:assert/strict";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
-import { shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
+import { moneyShop } from "./money-shop.test-support.ts";
 
-/** A Plate costs 20.00, so that an order of five costs 100.00. */
-async function openShop(t: TestContext, options?: Parameters<typeof shopFor>[1]) {
-  const shop = await shopFor(t, options);
-  await shop.add("Plate", { quantity: 99, priceMinor: 2_000 });
-  const purchase = (order = 0) => shop.ok(`GET /orders/${order}/purchase`);
-  return {
-    ...shop,
-    purchase,
-    buy: (fields = {}) => shop.ok("POST /orders", { name: "Plate", quantity: 5, ...fields }),
-    move: (amountMinor: number, fields = {}) =>
-      shop.ok("POST /orders/0/movements", { amountMinor, method: "cash", ...fields }),
-    /** Asserts that the movement is refused, and returns the obstacle and the largest amount. */
-    async obstacleTo(amountMinor: number, fields = {}): Promise<readonly [string, number]> {
-      const body = { amountMinor, method: "cash", ...fields };
-      const error = await shop.refused("movement-refused", "POST /orders/0/movements", body);
-      return [error.obstacle, error.availableMinor];
-    },
-    report: async (outcome: object) =>
-      await shop.ok("POST /orders/0/purchase/outcome", { version: (await purchase()).version, ...outcome }),
-    cashBook: async (): Promise<readonly string[]> =>
-      (await shop.ok("GET /reports/cash-book")).map((row: Record<string, unknown>) => {
-        const methods = ["cash", "bank", "chargeback", "unspecified"].filter((each) => `${each}Minor` in row);
-        const amounts = methods.map((method) => `${row[`${method}Minor`]} ${method}`);
-        return [row.kind, ...amounts, row.reference].join(" ").trim();
-      }),
-  };
-}
+const cash = (amountMinor: number) => ({ amountMinor, method: "cash" });
+const card = (amountMinor: number, reference: string) => ({ amountMinor, method: "provider", reference });
+const lines = [{ line: 0, quantity: 1 }];
 
-const onePlate = { lines: [{ line: 0, quantity: 1 }] };
-const inCash = { paidElsewhere: true, movement: { method: "cash" } };
-
-test("an order is paid by card and in cash, and the provider should hold only the card's part", async (t) => {
-  const { ok, buy, move, obstacleTo, purchase, cashBook } = await openShop(t);
-  assert.equal((await buy({ paid: "unpaid" })).paid, "unpaid");
-  await ok("POST /orders/0/payment", { paid: "provider", reference: "pi_1", amountMinor: 4_000 });
-  assert.deepEqual(await obstacleTo(6_001), ["exceeds-debt", 6_000]);
-  await move(6_000);
-  assert.partialDeepStrictEqual(await purchase(), {
-    balance: { owedBy: "nobody" },
-    payments: [{ paid: "provider", amountMinor: 4_000 }],
-    providerBalanceMinor: 4_000,
-    movedMinor: 6_000,
+test("a refund is set off against what is unpaid, and staff pay only what the provider cannot", async (t) => {
+  const { buy, move, refund, balance, obstacle } = await moneyShop(t);
+  await buy({ paid: "unpaid" });
+  await move(card(30, "pi_1"));
+  await refund(20);
+  assert.deepEqual(await balance(), { owedBy: "buyer", amountMinor: 50 });
+  assert.equal(await obstacle("movements", cash(51)), "exceeds-debt 50");
+  await move(cash(50));
+  assert.equal(await obstacle("movements", cash(-1)), "exceeds-debt 0");
+  await refund(45);
+  assert.deepEqual(await balance(), {
+    owedBy: "shop",
+    amountMinor: 45,
+    byHandMinor: 15,
+    byProviderMinor: 30,
   });
-
-  await ok("POST /orders/0/return", { ...onePlate, ...inCash });
-  assert.equal((await purchase()).providerBalanceMinor, 4_000);
-  await ok("POST /orders/0/return", onePlate);
-  assert.partialDeepStrictEqual(await purchase(), { providerBalanceMinor: 2_000, payableMinor: 2_000 });
-  assert.deepEqual(await obstacleTo(-2_000), ["provider-refunds", 0]);
-  assert.deepEqual(await obstacleTo(1), ["exceeds-debt", 0]);
-  assert.deepEqual(await cashBook(), ["payment 6000 cash", "refund -2000 cash"]);
+  assert.equal(await obstacle("movements", cash(-16)), "provider-refunds 15");
+  await move(cash(-15));
+  assert.equal(await obstacle("movements", { amountMinor: -31, method: "provider" }), "exceeds-received 30");
+  await move({ amountMinor: -30, method: "provider" });
+  assert.deepEqual(await balance(), { owedBy: "nobody" });
 });
 
-test("a deposit shows as paid elsewhere until it is handed back", async (t) => {
-  const { ok, buy, move, obstacleTo, purchase, cashBook } = await openShop(t);
+test("a statement replaces the order's payment, unless it could mean a further one", async (t) => {
+  const { buy, state, move, balance, obstacle, refused, cashBook, ok } = await moneyShop(t);
   await buy({ paid: "unpaid" });
-  await move(1_000);
-  const order = await move(2_000, { method: "bank", reference: "RF-1" });
-  assert.partialDeepStrictEqual(order, { paid: "elsewhere", paidMinor: 3_000 });
-  assert.deepEqual((await purchase()).payments, [
-    { order: 0, paid: "elsewhere", amountMinor: 3_000, movedMinor: 3_000, unpaidMinor: 7_000 },
-  ]);
-
-  await ok("POST /orders/0/cancel");
-  assert.deepEqual(await obstacleTo(-3_001), ["exceeds-debt", 3_000]);
-  assert.equal((await move(-3_000)).paid, "unpaid");
-  assert.partialDeepStrictEqual(await purchase(), { balance: { owedBy: "nobody" }, providerBalanceMinor: 0 });
-  assert.deepEqual(await cashBook(), [
-    "payment 1000 cash",
-    "installment 2000 bank RF-1",
-    "refund -3000 cash",
-  ]);
+  await state({ paid: "provider", reference: "pi_1", amountMinor: 30 });
+  await state({ paid: "provider", reference: "pi_1", amountMinor: 40 });
+  for (const body of [{ paid: "provider", reference: "pi_2" }, { paid: "elsewhere" }])
+    assert.equal(await obstacle("payment", body), "further-payment 60");
+  assert.equal(await obstacle("movements", card(5, "pi_1")), "payment-recorded 0");
+  await move(cash(60));
+  assert.equal(
+    await obstacle("payment", { paid: "provider", reference: "pi_1", amountMinor: 41 }),
+    "exceeds-debt 40",
+  );
+  await refused("payment-not-applicable", "POST /orders/0/payment", { paid: "elsewhere", amountMinor: 101 });
+  // The stated amount stands when only the id is corrected.
+  assert.partialDeepStrictEqual(await state({ paid: "provider", reference: "pi_2" }), {
+    reference: "pi_2",
+    paidMinor: 40,
+  });
+  const { revision } = await ok("GET /orders/0");
+  assert.equal((await state({ paid: "provider", reference: "pi_2" })).revision, revision);
+  assert.deepEqual(await balance(), { owedBy: "nobody" });
+  await state({ paid: "unpaid" });
+  assert.deepEqual(
+    [await balance(), await cashBook()],
+    [{ owedBy: "buyer", amountMinor: 40 }, ["payment cash 60"]],
+  );
 });
 
-test("a refund is paid in cash only while its transfer is known to have failed, and only once", async (t) => {
-  const { ok, refused, buy, move, obstacleTo, purchase, report } = await openShop(t);
-  await buy({ reference: "pi_1" });
-  await ok("POST /orders/0/return", onePlate);
-  await report({ outcome: "unknown", reason: "transferring", amountMinor: 2_000, transferKey: "k" });
-  assert.deepEqual(await obstacleTo(-2_000), ["provider-refunds", 0]);
-  await report({ outcome: "failed", amountMinor: 2_000 });
-  const { version } = await purchase();
-  await move(-2_000, { version });
-
-  assert.partialDeepStrictEqual(await purchase(), { providerBalanceMinor: 10_000, payableMinor: 0 });
-  assert.equal((await obstacleTo(-2_000))[1], 0);
-  assert.deepEqual(await obstacleTo(2_000, { correction: true }), ["exceeds-movements", 0]);
-  const claim = { version, outcome: "unknown", reason: "transferring", amountMinor: 2_000 };
-  await refused("purchase-changed", "POST /orders/0/purchase/outcome", claim);
-  await report({ outcome: "settled", amountMinor: 0 });
-  await ok("POST /orders/0/refunds", { refundMinor: 500 });
-  assert.deepEqual((await purchase()).balance, { owedBy: "unknown", providerRefundsMinor: 500 });
-});
-
-test("a movement replaces a transfer only if the program that reports it compares the books", async (t) => {
-  const { ok, buy, move, obstacleTo, report } = await openShop(t);
-  await buy({ paid: "unpaid" });
-  await ok("POST /orders/0/payment", { paid: "provider", reference: "pi_1", amountMinor: 2_000 });
-  await move(8_000);
-  await ok("POST /orders/0/refunds", { refundMinor: 3_000 });
-  await report({ outcome: "refused", amountMinor: 3_000 });
-  assert.deepEqual(await obstacleTo(-3_000), ["provider-refunds", 1_000]);
-  await report({ outcome: "failed", amountMinor: 3_000, failedMinor: 2_000 });
-  await move(-3_000);
-});
-
-test("the refusal names the way to pay an exchange's difference that such a program could not", async (t) => {
-  const { ok, add, refused, buy, report, cashBook } = await openShop(t);
-  await add("Saucer", { quantity: 1, priceMinor: 500 });
-  await buy({ reference: "pi_1" });
-  await ok("POST /orders/0/exchange", { return: onePlate.lines, lines: [{ name: "Saucer", quantity: 1 }] });
-  await report({ outcome: "refused", amountMinor: 1_500 });
-  const movement = { amountMinor: -1_500, method: "cash" };
-  const { message } = await refused("movement-refused", "POST /orders/0/movements", movement);
-  assert.match(message, /"paid": "elsewhere" as the new order's payment/);
-  await ok("POST /orders/1/payment", { paid: "elsewhere", movement: { method: "cash" } });
-  assert.deepEqual(await cashBook(), ["refund -1500 cash"]);
-});
-
-test("a statement about the payment cannot count a movement's money again", async (t) => {
-  const { ok, refused, buy, move } = await openShop(t);
-  await buy({ paid: "unpaid" });
-  await move(3_000);
-  const stated = await refused("payment-not-applicable", "POST /orders/0/payment", { paid: "elsewhere" });
-  assert.equal(stated.obstacle, "has-movements");
-  const card = { paid: "provider", reference: "pi_1" };
-  assert.equal((await refused("movement-refused", "POST /orders/0/payment", card)).availableMinor, 7_000);
-  const preview = await ok("POST /orders/0/payment?dryRun=true", { ...card, amountMinor: 5_000 });
-  assert.deepEqual(preview.balance, { owedBy: "buyer", amountMinor: 2_000 });
-  await ok("POST /orders/0/payment", { ...card, amountMinor: 7_000 });
-  await ok("POST /orders/0/payment", { ...card, reference: "pi_2" });
-});
-
-test("a card's payment is accepted after the buyer has handed back a refund in cash", async (t) => {
-  const { ok, buy, move, report, purchase } = await openShop(t);
-  await buy({ reference: "pi_1" });
-  await ok("POST /orders/0/refunds", { refundMinor: 500 });
-  await report({ outcome: "settled", amountMinor: 0 });
-  await ok("POST /orders/0/refunds/correct", { refundId: 1, refundMinor: 0 });
-  await report({ outcome: "shortfall", amountMinor: 500 });
-  await move(500);
-  const lines = [{ name: "Plate", quantity: 2 }];
-  await ok("POST /orders/0/exchange", { return: onePlate.lines, lines, paid: "unpaid" });
-  await ok("POST /orders/1/payment", { paid: "provider", reference: "pi_2" });
-  assert.equal((await purchase()).providerBalanceMinor, 11_500);
-});
-
-test("without a program, the buyer can hand back what a marked refund has paid in excess", async (t) => {
-  const { ok, buy, move, obstacleTo, report, purchase } = await openShop(t);
-  await buy({ reference: "pi_1" });
-  await ok("POST /orders/0/refunds", { refundMinor: 2_000 });
-  await report({ outcome: "settled", amountMinor: 0 });
-  await ok("POST /orders/0/refunds/correct", { refundId: 1, refundMinor: 500 });
-  assert.deepEqual(await obstacleTo(1_501), ["exceeds-debt", 1_500]);
-  await move(1_500);
-  assert.deepEqual(await obstacleTo(1), ["exceeds-debt", 0]);
-  const { providerBalanceMinor, need } = await purchase();
-  assert.deepEqual([providerBalanceMinor, need], [8_000, undefined]);
-});
-
-test("a card refund that is corrected to cash is a refund in the cash book, and its withdrawal a correction", async (t) => {
-  const { ok, buy, cashBook } = await openShop(t);
-  await buy({ reference: "pi_1" });
-  await ok("POST /orders/0/refunds", { refundMinor: 500 });
-  await ok("POST /orders/0/refunds/correct", { refundId: 1, ...inCash });
-  await ok("POST /orders/0/refunds/correct", { refundId: 2, refundMinor: 0, movement: inCash.movement });
-  assert.deepEqual(await cashBook(), ["refund -500 cash", "correction 500 cash"]);
-});
-
-test("no money moves while the balance is unknown, unless the purchase was settled by hand", async (t) => {
-  const { ok, buy, move, obstacleTo, purchase } = await openShop(t);
+test("an assumed payment is in no cash book, and nothing is added until it is stated", async (t) => {
+  const { buy, refund, move, balance, obstacle, resume, idAt, cashBook, lists } = await moneyShop(t);
   await buy();
-  assert.deepEqual(await obstacleTo(1), ["unknown-balance", 0]);
-  await ok("POST /orders/0/purchase/settle", { version: (await purchase()).version });
-  await ok("POST /orders/0/refunds", { refundMinor: 500 });
-  assert.deepEqual(await obstacleTo(-10_001), ["exceeds-movements", 10_000]);
-  await move(-300);
-  const reopened = await purchase();
-  assert.equal(reopened.providerBalanceMinor, undefined);
-  assert.deepEqual(reopened.need, { reason: "reopened", amountMinor: 200 });
+  await lists([]);
+  await refund(20);
+  await resume();
+  assert.deepEqual(await balance(), {
+    owedBy: "shop",
+    amountMinor: 20,
+    stop: "no-payment",
+    unverified: true,
+  });
+  assert.equal(await obstacle("movements", cash(-20)), "assumed 0");
+  await move({ takesBack: await idAt(0), ...cash(100) });
+  await move(cash(-20));
+  assert.deepEqual(
+    [await balance(), await cashBook()],
+    [{ owedBy: "nobody" }, ["payment cash 100", "refund cash -20"]],
+  );
 });
 
-test("a wrong method is corrected in one row of 0, and no balance changes", async (t) => {
-  const { world, send, buy, move, purchase, cashBook } = await openShop(t);
-  await buy({ paid: "elsewhere" });
-  const before = await purchase();
-  await move(10_000, { method: "bank", formerMethod: "unspecified" });
+test("an entry is taken back whole and once, under its own method, and a refund's only by its correction", async (t) => {
+  const { buy, state, refund, move, obstacle, idAt, cashBook, ok, balance } = await moneyShop(t);
   await buy({ paid: "elsewhere", movement: { method: "cash" } });
-
-  assert.deepEqual(await purchase(), before);
+  await state({ paid: "elsewhere", movement: { method: "bank" } });
+  await refund(20, { paidElsewhere: true, movement: { method: "cash" } });
+  assert.equal(await obstacle("movements", { takesBack: await idAt(-1) }), "belongs-to-refund 0");
+  await ok("POST /orders/0/refunds/correct", { refundId: 1, refundMinor: 15 });
+  await ok("POST /orders/0/refunds/correct", { refundId: 2, movement: { method: "bank" } });
+  const takesBack = await idAt(2);
+  assert.equal((await move({ takesBack })).paid, "unpaid");
+  for (const id of [takesBack, await idAt(-1), "m0.0"])
+    assert.equal(await obstacle("movements", { takesBack: id }), "not-found 0");
   assert.deepEqual(await cashBook(), [
-    "payment 10000 unspecified",
-    "correction 10000 bank -10000 unspecified",
-    "payment 10000 cash",
+    "payment cash 100",
+    "correction cash -100 bank 100",
+    "refund cash -20",
+    "correction cash 5",
+    "correction cash 15 bank -15",
+    "correction bank -100",
   ]);
-  const csv = await (await fetch(`${world.url}/reports/cash-book?format=csv`)).text();
-  assert.deepEqual(
-    csv
-      .trimEnd()
-      .split("\r\n")
-      .map((line) => line.split(",").slice(-4).join()),
-    ["cash,bank,chargeback,unspecified", ",,,100", ",100,,-100", "100,,,"],
-  );
-  const page = await send("GET /reports/cash-book?limit=2");
-  assert.deepEqual(
-    page.data.map(({ amountMinor }: { amountMinor: number }) => amountMinor),
-    [10_000, 0],
-  );
+  assert.deepEqual(await balance(), { owedBy: "buyer", amountMinor: 100 });
 });
 
-test("a dry run shows the balance of the whole purchase, and records nothing", async (t) => {
-  const { ok, refused, buy, cashBook } = await openShop(t);
-  await buy({ quantity: 1, paid: "elsewhere" });
-  const lines = [{ name: "Plate", quantity: 3 }];
-  await ok("POST /orders/0/exchange", { return: onePlate.lines, lines, paid: "unpaid" });
-  const body = { amountMinor: 1_500, method: "cash" };
-  const { balance } = await ok("POST /orders/1/movements?dryRun=true", body);
-  assert.deepEqual(balance, { owedBy: "buyer", amountMinor: 2_500 });
-  await refused("movement-refused", "POST /orders/0/movements?dryRun=true", { ...body, amountMinor: 4_001 });
-  await refused("order-not-found", "POST /orders/2/movements?dryRun=true", body);
-  assert.deepEqual(await cashBook(), ["payment 2000 unspecified"]);
+test("no short form hands back more than came in, or what the provider has refunded", async (t) => {
+  const { buy, move, refund, obstacle, ok, pays } = await moneyShop(t, { pi_1: 100 });
+  await buy({ paid: "unpaid" });
+  await move(cash(30));
+  const paidElsewhere = true;
+  await refund(40);
+  for (const [action, body] of [
+    ["refunds", { refundMinor: 31 }],
+    ["refunds/correct", { refundId: 1 }],
+    ["return", { lines }],
+    ["cancel", {}],
+    ["exchange", { return: lines, lines: [{ name: "Cup", quantity: 1 }] }],
+  ] as const)
+    for (const query of ["", "?dryRun=true"])
+      assert.equal(
+        await obstacle(action + query, { ...body, paidElsewhere }),
+        "exceeds-received 30",
+        action + query,
+      );
+
+  await buy({ reference: "pi_1" });
+  for (const refundMinor of [10, 20]) await refund(refundMinor, {}, 1);
+  await ok("POST /orders/1/refunds/correct", { refundId: 1, paidElsewhere });
+  await pays("settled 0", [20], 1);
+  assert.equal(await obstacle("refunds/correct", { refundId: 2, paidElsewhere }, 1), "provider-refunds 0");
+});
+
+test("an exchange's negative difference can be paid from the till until the provider has refunded it", async (t) => {
+  const { buy, exchange, state, balance, pays, obstacle, cashBook } = await moneyShop(t, { pi_1: 100 });
+  await buy({ reference: "pi_1" });
+  await exchange(0, "Teapot");
+  await state({ paid: "elsewhere", movement: { method: "cash" } }, 1);
+  assert.deepEqual(await balance(), { owedBy: "nobody" });
+  await state({ paid: "provider" }, 1);
+  await pays("settled 0", [36]);
+  assert.equal(await obstacle("payment", { paid: "elsewhere" }, 1), "provider-refunds 0");
+  assert.deepEqual(await cashBook(), ["refund cash -36", "correction cash 36"]);
 });
 
 test("a retry records no second movement, and another method under its key is refused", async (t) => {
-  const { ok, refused, buy, cashBook } = await openShop(t);
+  const { buy, ok, refused, cashBook } = await moneyShop(t);
   await buy({ paid: "unpaid" });
-  const requests = [
-    ["movements", { amountMinor: 3_000, method: "cash" }, { method: "bank" }],
-    ["refunds", { refundMinor: 100, ...inCash }, { movement: { method: "cash", reference: "7" } }],
-  ] as const;
-  for (const [path, body, other] of requests) {
-    const key = { "idempotency-key": `the-key-of-these-${path}` };
-    const first = await ok(`POST /orders/0/${path}`, body, key);
-    assert.deepEqual(await ok(`POST /orders/0/${path}`, body, key), first);
-    await refused("idempotency-key-reused", `POST /orders/0/${path}`, { ...body, ...other }, key);
-  }
-  assert.deepEqual(await cashBook(), ["payment 3000 cash", "refund -100 cash"]);
-  // The first request uses up the entry that it corrects.
-  const rebooking = { amountMinor: 3_000, method: "bank", formerMethod: "cash" };
-  const rebook = () =>
-    ok("POST /orders/0/movements", rebooking, { "idempotency-key": "the-key-of-a-correction" });
-  assert.deepEqual(await rebook(), await rebook());
+  const [path, key] = ["POST /orders/0/movements", { "idempotency-key": "deposit" }];
+  assert.deepEqual(await ok(path, cash(30), key), await ok(path, cash(30), key));
+  await refused("idempotency-key-reused", path, { amountMinor: 30, method: "bank" }, key);
+  await refused("purchase-changed", path, { ...cash(30), version: 1 });
+  assert.deepEqual(await cashBook(), ["payment cash 30"]);
 });
 
-test("the feed shows a movement and wakes payout programs, and an erasure removes only its reference", async (t) => {
-  const { ok, buy, move, purchase, cashBook } = await openShop(t);
-  await buy({ customer: "ada", paid: "unpaid" });
-  await move(3_000, { method: "bank", reference: "RF-ada" });
-  await buy({ customer: "ada", paid: "elsewhere", movement: { method: "bank", reference: "RF-ada-2" } });
-  assert.partialDeepStrictEqual((await ok("GET /changes")).slice(-7), [
-    { kind: "order-placed", order: { paid: "unpaid" } },
-    { kind: "payment-changed", payment: { number: 0, paid: "unpaid" } },
-    {
-      kind: "money-moved",
-      moved: { number: 0, amountMinor: 3_000 },
-      movement: { method: "bank", reference: "RF-ada" },
-    },
-    { kind: "order-refunded", refund: { number: 0, refundMinor: 0 } },
-    { kind: "payment-changed", payment: { number: 0, paid: "elsewhere", amountMinor: 3_000 } },
-    { kind: "order-placed", order: { paid: "elsewhere" }, movement: { reference: "RF-ada-2" } },
-    { kind: "payment-changed", payment: { number: 1, paid: "elsewhere" } },
-  ]);
-  assert.deepEqual(
-    (await ok("GET /orders/0/history")).map(({ kind }: { kind: string }) => kind),
-    ["order-placed", "money-moved"],
-  );
+test("the feed shows only money outside the provider as `money-moved`, and an erasure removes only references", async (t) => {
+  const { buy, move, idAt, ok, cashBook, balance } = await moneyShop(t);
+  await buy({ paid: "unpaid" });
+  await move(card(10, "pi_ann_1"));
+  await move(card(20, "pi_ann_2"));
+  await move(cash(30));
+  await move({ takesBack: await idAt(-1), amountMinor: 30, method: "bank", reference: "RF-ann" });
+  const feed = [
+    { kind: "payment-changed", payment: { paid: "provider", reference: "pi_ann_1", amountMinor: 10 } },
+    { kind: "book-changed", book: { number: 0, movements: [{ amountMinor: 20, reference: "pi_ann_2" }] } },
+    { kind: "payment-changed", payment: { paid: "provider", amountMinor: 30 } },
+    { kind: "money-moved", moved: { amountMinor: 30 }, movement: { method: "cash" } },
+    { kind: "money-moved", moved: { amountMinor: -30, correction: true }, movement: { method: "cash" } },
+    { kind: "money-moved", moved: { amountMinor: 30 }, movement: { method: "bank", reference: "RF-ann" } },
+  ];
+  assert.partialDeepStrictEqual((await ok("GET /changes")).slice(-6), feed);
+  assert.partialDeepStrictEqual((await ok("GET /orders/0/history")).slice(1), feed.toSpliced(2, 1));
+  assert.equal((await ok("GET /orders?reference=pi_ann_2")).length, 1);
 
-  await ok("POST /customers/forget", { customer: "ada", force: true });
-  assert.doesNotMatch(JSON.stringify(await ok("GET /changes")), /ada/);
-  assert.deepEqual(await cashBook(), ["payment 3000 bank", "payment 10000 bank"]);
-  assert.deepEqual((await purchase()).balance, { owedBy: "buyer", amountMinor: 7_000 });
+  await ok("POST /customers/forget", { customer: "ann", force: true });
+  assert.doesNotMatch(JSON.stringify([await ok("GET /changes"), await ok("GET /purchases")]), /ann/);
+  assert.deepEqual(await cashBook(), ["payment cash 30", "correction cash -30 bank 30"]);
+  assert.deepEqual(await balance(), { owedBy: "buyer", amountMinor: 40 });
 });
 
 test("in drawn movements, a reader that knows only `payment-changed` sees how each order is paid", async (t) => {
-  const { ok, send, buy } = await openShop(t);
+  const { ok, send, buy, purchase } = await moneyShop(t);
   const random = seededRandom(136);
   for (let i = 0; i < 8; i++) {
-    const { number } = await buy({ paid: random() < 0.7 ? "unpaid" : "elsewhere" });
+    const { number } = await buy({ quantity: 3, paid: random() < 0.7 ? "unpaid" : "elsewhere" });
     for (let step = 0; step < 6; step++) {
-      const amountMinor = 2_000 * integerBetween(random, -1, 2);
-      const correction = (amountMinor < 0 && random() < 0.7) || undefined;
-      if (amountMinor === 0) await send(`POST /orders/${number}/return`, onePlate);
-      else await send(`POST /orders/${number}/movements`, { amountMinor, method: "cash", correction });
+      const [amountMinor, path] = [50 * integerBetween(random, -1, 2), `POST /orders/${number}`];
+      const { movements } = await purchase(number);
+      const takesBack = movements[integerBetween(random, 0, 2 * movements.length)]?.id;
+      const added = random() < 0.3 ? card(amountMinor, `pi_${i}_${step}`) : cash(amountMinor);
+      if (amountMinor === 0) await send(`${path}/return`, { lines });
+      else await send(`${path}/movements`, takesBack ? { takesBack } : added);
       const { payment } = (await ok("GET /changes?limit=1000")).findLast(
         ({ kind }: { kind: string }) => kind === "payment-changed",
       );
@@ -295,26 +199,47 @@ test("in drawn movements, a reader that knows only `payment-changed` sees how ea
   }
 });
 
-test("a request that could be read in two ways is refused", async (t) => {
-  const { refused, buy, cashBook } = await openShop(t);
+test("a request that could be read in two ways is refused, and one of release 2.0 is told the new step", async (t) => {
+  const { refused, buy, cashBook } = await moneyShop(t);
   await buy({ reference: "pi_1" });
-  const [plate, movement] = [{ name: "Plate", quantity: 1 }, { method: "cash" }];
-  const exchange = { return: onePlate.lines, lines: [plate] };
+  const [cup, movement] = [{ name: "Cup", quantity: 1 }, { method: "cash" }];
+  const exchange = { return: lines, lines: [cup] };
   const requests: readonly (readonly [string, object])[] = [
     ["/0/refunds", { refundMinor: 1, movement }],
-    ["/0/return", { ...onePlate, paidElsewhere: false, movement }],
+    ["/0/return", { lines, paidElsewhere: false, movement }],
     ["/0/cancel", { movement }],
     ["/0/exchange", { ...exchange, movement }],
     ["/0/exchange", { ...exchange, paid: "unpaid", paidElsewhere: true }],
-    ["", { ...plate, paid: "unpaid", movement }],
-    ["", { ...plate, paid: "elsewhere", reference: "pi_2" }],
-    ["", { ...plate, paid: "elsewhere", type: "sell" }],
-    ["/batch", { orders: [{ ...plate, paid: "unpaid" }] }],
+    ["", { ...cup, paid: "unpaid", movement }],
+    ["", { ...cup, paid: "elsewhere", reference: "pi_2" }],
+    ["", { ...cup, paid: "elsewhere", type: "sell" }],
+    ["/batch", { orders: [{ ...cup, paid: "unpaid" }] }],
+    ["/0/movements", {}],
     ["/0/movements", { amountMinor: 1 }],
-    ["/0/movements", { amountMinor: 0, ...movement }],
-    ["/0/movements", { amountMinor: 1, ...movement, formerMethod: "cash" }],
-    ["/0/movements", { amountMinor: 1, ...movement, formerMethod: "bank", correction: true }],
+    ["/0/movements", cash(0)],
+    ["/0/movements", { amountMinor: 1, method: "provider" }],
+    ["/0/movements", { takesBack: "p0", method: "bank" }],
   ];
   for (const [path, body] of requests) await refused("malformed", `POST /orders${path}`, body);
+  for (const old of [{ formerMethod: "bank" }, { correction: true }])
+    assert.match(
+      (await refused("malformed", "POST /orders/0/movements", { ...cash(1), ...old })).message,
+      /"takesBack"/,
+    );
+  assert.match(
+    (await refused("forbidden", "POST /orders/0/purchase/outcome", { version: 1 })).message,
+    /client of 3\.0/,
+  );
   assert.deepEqual(await cashBook(), []);
+});
+
+test("under the previous release's rules, the book is shown, and its changes wait", async (t) => {
+  const { buy, refund, balance, refused, upgrade, move } = await moneyShop(t, {}, { rules: 16 });
+  await buy({ paid: "elsewhere" });
+  await refund(20);
+  assert.deepEqual(await balance(), { owedBy: "shop", amountMinor: 20, byHandMinor: 20 });
+  await refused("unavailable", "POST /orders/0/movements", cash(-20));
+  await upgrade();
+  await move(cash(-20));
+  assert.deepEqual(await balance(), { owedBy: "nobody" });
 });

@@ -1,6 +1,5 @@
 /** The HTTP errors for refused changes of a purchase's money. */
 import type { Refusal } from "../../../app/schema.ts";
-import { formatMinorUnits } from "../../../market/values/money.ts";
 import { optional } from "../../http/schemas/reader.ts";
 import { integer, string } from "../../http/schemas/replies.ts";
 import type { ViewContext, Views } from "../../http/writes/change-context.ts";
@@ -14,7 +13,7 @@ const furtherPayment = [
 
 const stopped = [
   "This purchase is stopped, because its sum is in doubt. Resolve that before you pay anything.",
-  "Its balance has the reason as `stop`.",
+  'Its balance has the reason as "stop". If that is "unchecked", and you have paid already, record a movement with "overpaid": true.',
 ] as const;
 
 const notFound = [
@@ -58,7 +57,7 @@ const movementAdvice: Readonly<Record<MovementRefusal["obstacle"], readonly [str
 };
 
 function explain({ obstacle, availableMinor }: MovementRefusal, { renderer }: ViewContext): string {
-  const amount = `${formatMinorUnits(availableMinor, renderer.digits)} ${renderer.currency}`;
+  const amount = `${(availableMinor / 10 ** renderer.digits).toFixed(renderer.digits)} ${renderer.currency}`;
   return `${movementAdvice[obstacle][0].replace("{amount}", amount)} Nothing was recorded.`;
 }
 

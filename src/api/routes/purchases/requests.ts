@@ -108,7 +108,7 @@ export const movementBody = annotate(
       ),
       overpaid: optional(
         describe(
-          "Send true to record that more came in, or was refunded at the provider, than was owed.",
+          "Send true to record what has happened although Bazaar would refuse it: more came in, or was refunded at the provider, than was owed. Or you had paid by hand what an `unchecked` purchase shows as owed.",
           flag,
         ),
       ),

@@ -34,16 +34,22 @@ test("each payment, installment and correction counts on its own day, by its dif
   await buy({ customer: "ada" });
   await pay(0, 3_000);
   on("2027-01-02");
-  await pay(0, 10_000);
-  await pay(0, 10_000);
-  await pay(0, 9_000);
-  await ok("POST /orders/0/payment", { paid: "provider", reference: "pi_1" });
+  await ok("POST /orders/0/movements", { amountMinor: 7_000, method: "cash" });
+  await pay(0, 3_000);
+  await pay(0, 2_000);
+  const { id } = (await ok("GET /orders/0/purchase")).movements.at(-1);
+  await ok("POST /orders/0/movements", {
+    takesBack: id,
+    amountMinor: 3_000,
+    method: "provider",
+    reference: "pi_1",
+  });
 
   assert.deepEqual(await exported("&until=2027-01-01T00:00:00Z"), ["2026-12-30,payment,0,ada,30,USD,,,,"]);
   assert.deepEqual(await exported("&since=2027-01-01T00:00:00Z"), [
     "2027-01-02,installment,0,ada,70,USD,,,,",
     "2027-01-02,correction,0,ada,-10,USD,,,,",
-    "2027-01-02,correction,0,ada,-90,USD,,,,",
+    "2027-01-02,correction,0,ada,-20,USD,,,,",
   ]);
 });
 
@@ -65,7 +71,7 @@ test("chargebacks keep their reference through corrections, as text, until the c
   assert.deepEqual(await exported(), [
     "2026-12-30,refund,0,'=ada,-5,USD,'+dp_1,,,",
     "2026-12-30,correction,0,'=ada,5,USD,'+dp_1,,,",
-    "2026-12-30,correction,0,'=ada,-1,USD,,,,",
+    "2026-12-30,refund,0,'=ada,-1,USD,,,,",
     "2026-12-30,refund,0,'=ada,-7,USD,dp_2,,,",
     "2026-12-30,correction,0,'=ada,7,USD,dp_2,,,",
   ]);

@@ -140,8 +140,8 @@ async function readRow(
   for (const [method, movements] of byMethod)
     if (total(movements) !== 0) amounts[`${method}Minor`] = total(movements);
   if (Object.keys(amounts).length === 1) return undefined;
-  const refund = refundSteps(state).find(
-    (step) => step.position === position && step.isPaidElsewhere && step.texts,
+  const refund = refundSteps(state).findLast(
+    (step) => step.texts && moved.some(({ refundId }) => refundId === step.refundId),
   );
   const { kind, texts } = isOlderCashChange(change)
     ? olderCashRow(state, position, described !== undefined)

@@ -102,6 +102,8 @@ function decideCopy(draft: Draft, book: Book, payments: readonly ProviderPayment
     return { kind: "copied" } as const;
   }
   copyProvider(draft, book, payments);
+  // A refund at the provider says nothing about what a lost history has paid from the till.
+  if (book.stop === "unchecked" && Object.keys(draft.book).length > 0) draft.book.stop = "unchecked";
   const copied = bookAfter(draft);
   if (copied.claim === undefined && copied.isReadable) makeClaim(draft, copied, payments);
   const claim = nextAttempt(draft, bookAfter(draft));

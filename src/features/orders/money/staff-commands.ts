@@ -114,8 +114,12 @@ const movementFields = {
 };
 type MovementRequest = RecordOf<typeof movementFields>;
 
-/** Why the movement cannot be added to this book. */
-function checkMovement(book: Book, { amountMinor, method, reference, overpaid }: MovementRequest) {
+/** Why the movement cannot be added to this book. `dueMinor` is the most that may come in without being a surplus. */
+function checkMovement(
+  book: Book,
+  { amountMinor, method, reference, overpaid }: MovementRequest,
+  dueMinor: number,
+) {
   if (book.standing.some((row) => row.method === "assumed")) return refuse("assumed");
   if (
     amountMinor > 0 &&
@@ -124,7 +128,7 @@ function checkMovement(book: Book, { amountMinor, method, reference, overpaid }:
   )
     return refuse("payment-recorded");
   if (amountMinor > 0)
-    return overpaid || amountMinor <= book.debtMinor ? undefined : refuse("exceeds-debt", book.debtMinor);
+    return overpaid || amountMinor <= dueMinor ? undefined : refuse("exceeds-debt", dueMinor);
   const [outMinor, owedMinor] = [-amountMinor, -book.debtMinor];
   if (method === "provider") {
     if (book.claim !== undefined) return refuse("open-claim");
@@ -132,7 +136,8 @@ function checkMovement(book: Book, { amountMinor, method, reference, overpaid }:
     return overpaid || outMinor <= owedMinor ? undefined : refuse("exceeds-debt", owedMinor);
   }
   const { byHandMinor = 0, byProviderMinor, pendingMinor, unverified } = balanceOf(book);
-  if (outMinor <= byHandMinor) return undefined;
+  // Staff may find that a history which a restore has lost paid the debt.
+  if (outMinor <= (overpaid && book.stop === "unchecked" ? owedMinor : byHandMinor)) return undefined;
   if (unverified) return refuse("stopped");
   return refuse(
     pendingMinor || (byProviderMinor && byHandMinor < owedMinor) ? "provider-refunds" : "exceeds-debt",
@@ -140,10 +145,11 @@ function checkMovement(book: Book, { amountMinor, method, reference, overpaid }:
   );
 }
 
-function addRequestedMovement(draft: Draft, before: Book, request: MovementRequest) {
+function addRequestedMovement(draft: Draft, before: Book, request: MovementRequest, replacedMinor: number) {
   const [{ state }, { amountMinor, method, reference }] = [draft, request];
   const book = draft.book.movements ? bookAfter(draft) : before;
-  const obstacle = checkMovement(book, request);
+  const dueMinor = Math.max(book.debtMinor, replacedMinor);
+  const obstacle = checkMovement(book, request, dueMinor);
   if (obstacle !== undefined) return obstacle;
   if (amountMinor > 0 && reference !== undefined && isErased(state))
     return { reason: "order-erased" } as const;
@@ -159,8 +165,7 @@ function addRequestedMovement(draft: Draft, before: Book, request: MovementReque
     ...(digest && { digest }),
     ...(isOwn && { isOwn }),
   });
-  // Money that replaces an entry is a surplus only if it is more than that entry.
-  if (amountMinor > 0 && amountMinor > book.debtMinor) draft.book.stop ??= "overpaid";
+  if (amountMinor > dueMinor) draft.book.stop ??= "overpaid";
   return undefined;
 }
 
@@ -187,7 +192,9 @@ function decideMovement(
   const keptDigest = request.reference === undefined ? undefined : referenceDigest(request.reference);
   return (
     takeBackAll(draft, book, rows, keptDigest) ??
-    (request.amountMinor === 0 ? undefined : addRequestedMovement(draft, book, request)) ??
+    (request.amountMinor === 0
+      ? undefined
+      : addRequestedMovement(draft, book, request, Math.max(0, total(rows)))) ??
     record(draft)
   );
 }
@@ -304,16 +311,24 @@ const statePayment = command({
     `state the payment of order ${order} as "${paid}"${amountMinor === undefined ? "" : `, amount ${amountMinor}`}`,
 });
 
+/** Staff have looked at the provider. No program can read an erased payment, so their look also ends its pending refunds. */
+function draftAfterLook(transaction: Transaction, purchase: LoadedPurchase, book: Book): Draft {
+  const draft = newDraft(transaction, purchase, present(purchase.states[0], "the first order"));
+  for (const { id, state } of book.isReadable ? [] : book.standing)
+    if (state === "pending" && id !== book.claim?.id) changeState(draft, { id, state: "done" });
+  return draft;
+}
+
 const writeOffDebt = command({
   ...staffDefaults,
   kind: "write-off-debt",
   code: 82,
   body: staffFields,
   decide: (transaction, request) =>
-    withBook(transaction, request, (purchase, { claim, debtMinor }) => {
-      const draft = newDraft(transaction, purchase, present(purchase.states[0], "the first order"));
-      addMovement(draft, { amountMinor: debtMinor, method: "written-off" });
-      return claim === undefined ? record(draft) : refuse("open-claim");
+    withBook(transaction, request, (purchase, book) => {
+      const draft = draftAfterLook(transaction, purchase, book);
+      addMovement(draft, { amountMinor: book.debtMinor, method: "written-off" });
+      return book.claim === undefined ? record(draft) : refuse("open-claim");
     }),
   describe: ({ order }) => `write off the debt for the purchase of order ${order}`,
 });
@@ -324,9 +339,11 @@ const resumePurchase = command({
   code: 83,
   body: staffFields,
   decide: (transaction, request) =>
-    withBook(transaction, request, (purchase) =>
-      record({ ...newDraft(transaction, purchase, purchase.named), book: { resumed: true } }),
-    ),
+    withBook(transaction, request, (purchase, book) => {
+      const draft = draftAfterLook(transaction, purchase, book);
+      draft.book.resumed = true;
+      return record(draft);
+    }),
   describe: ({ order }) => `end the stops of the purchase of order ${order}`,
 });
 

@@ -14,10 +14,14 @@ import { KeyBloomFilter } from "./key-filter.ts";
 
 const rowsPerStep = 256;
 
-/**
- * Returns a function that scans some more references, and returns true if none is left. `onShared` gets each order that
- * names a shared payment, with the first order of its purchase.
- */
+interface PaymentListener {
+  /** Gets each order that names a shared payment, with the first order of its purchase. */
+  onShared(digest: number, naming: number, first: number): void;
+  /** Gets the digest of every reference that is scanned. */
+  onNamed(digest: number): void;
+}
+
+/** Returns a function that scans some more references, and returns true if none is left. */
 export function sharedPaymentFinder(
   database: Database.Database,
   read: (number: number) => OrderState | undefined,
@@ -27,7 +31,7 @@ export function sharedPaymentFinder(
     after: number,
     before: number,
   ) => Iterable<number>,
-  onShared: (digest: number, naming: number, first: number) => void,
+  { onShared, onNamed }: PaymentListener,
 ): () => boolean {
   const nextEvents = database
     .prepare<number[], [position: number, number: number, digest: number | null]>(
@@ -59,6 +63,7 @@ export function sharedPaymentFinder(
   }
 
   function examine(number: number, digest: number): void {
+    onNamed(digest);
     digestBytes.writeDoubleLE(digest);
     const key = hash128(digestBytes);
     const state = seen.mayHave(key) ? readNaming(number, digest) : undefined;

@@ -54,7 +54,8 @@ test("the sales report and the payments export count each payment and refund on 
   assert.deepEqual(await exported(2), [
     "0,return,-21,,,,,,,,USD,,,,,",
     "0,refund,-0.05,,,,,,,,USD,,'=1,,-0.05,",
-    "1,exchange,4,25,0,0,0,0,0,-21,USD,,,,,0",
+    // The first order's payment is assumed, so it is not known whether the difference is still open.
+    "1,exchange,4,25,0,0,0,0,0,-21,USD,,,,,",
     "2,exchange,-11,10,0,0,0,0,0,-21,USD,,,,,0",
   ]);
   assert.deepEqual(

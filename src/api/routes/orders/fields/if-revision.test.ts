@@ -11,8 +11,7 @@ const unshipped = [{ ...lines[0], fulfilled: false }];
 
 /** Each action's route, its body, and the change that it is for others. They succeed in this sequence. */
 const actionsAt = (step: number): readonly (readonly [string, object, string?])[] => [
-  ["PATCH /orders/N", { metadata: { address: `${step} High St`, payout: null } }, "order-changed"],
-  ["PATCH /orders/N", { metadata: { payout: `failed ${step} times` } }],
+  ["PATCH /orders/N", { metadata: { address: `${step} High St` } }, "order-changed"],
   ["POST /orders/N/fulfillments", { lines }, "order-fulfilled"],
   ["POST /to-ship/N/fulfillments/tracking", { id: 1, tracking: "DHL" }, "tracking-changed"],
   ["POST /to-ship/N/fulfillments/cancel", { id: 1 }, "fulfillment-cancelled"],
@@ -21,6 +20,7 @@ const actionsAt = (step: number): readonly (readonly [string, object, string?])[
   ["POST /orders/N/return", { lines: unshipped }, "units-returned"],
   ["POST /orders/N/exchange", { return: unshipped, lines: [mug] }, "units-returned"],
   ["POST /orders/N/payment", { paid: "provider", reference: `pi_${step}` }, "payment-changed"],
+  ["POST /orders/N/movements", { amountMinor: 1, method: "cash", overpaid: true }, "book-changed"],
   ["POST /orders/N/cancel", {}, "order-cancelled"],
 ];
 
@@ -56,13 +56,13 @@ test("a request from an old page names what has changed, one from a current page
   }
 });
 
-test("an erasure and a revision that the order has not reached refuse a request and its dry run, but a payout's outcome does not", async (t) => {
+test("an erasure and a revision that the order has not reached refuse a request and its dry run, but a payout program's copy does not", async (t) => {
   const { ok, add, refused } = await shopFor(t);
   await add("Mug", { quantity: 9 });
-  await ok("POST /orders", { ...mug, customer: "ann" });
+  await ok("POST /orders", { ...mug, customer: "ann", reference: "pi_1" });
   const seen = { ifRevision: 0 };
   const { version } = await ok("GET /orders/0/purchase");
-  await ok("POST /orders/0/purchase/outcome", { version, outcome: "failed", amountMinor: 5 });
+  await ok("POST /orders/0/purchase/copy", { version, payments: [] });
   await ok("POST /orders/0/cancel?dryRun=true", seen);
   await ok("POST /customers/forget", { customer: "ann", force: true });
   for (const path of ["POST /orders/0/cancel", "POST /orders/0/cancel?dryRun=true"]) {

@@ -90,7 +90,7 @@ test("a stranger's dry run shows no hidden item, no balance, and no secret of th
   assert.doesNotMatch(JSON.stringify(dry), /Hat/);
   await refused("unauthorized", "POST /orders/0/exchange?dryRun=true", { ...oneBack, lines: [fish] });
   const own = await ok(quote, fish, asShop);
-  assert.deepEqual([own.secret, own.balance.owedBy], [undefined, "unknown"]);
+  assert.deepEqual([own.secret, own.balance.owedBy], [undefined, "nobody"]);
 });
 
 test("under the rules of 2.0, the dry run of an order or an exchange waits, and that of a refund works", async (t) => {

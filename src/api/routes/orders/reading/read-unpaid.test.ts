@@ -76,20 +76,19 @@ test("a return is set off against an unpaid order, and recording the rest ends a
   assert.deepEqual(await marks(), [""]);
 });
 
-test("an unpaid difference is not known until it is recorded how the first order was paid", async (t) => {
+test("an unpaid difference is unpaid, whatever is said about the first order", async (t) => {
   const { buy, state, exchange, setDay, column, reported, marks } = await openShop(t);
   await buy({ Teapot: 2 });
   setDay(2);
   await exchange(0, "Vase");
-  await state(1, "unpaid");
   const shown = (): Promise<unknown> =>
     Promise.all([reported(), reported("unpaidUnknown"), column(""), column("&payments=true"), marks()]);
   assert.deepEqual(await shown(), [
+    [2_000, 0, 2_000],
     [0, 0, 0],
-    [1, 0, 1],
-    ["0", ""],
-    ["0", ""],
-    ["", "unpaidUnknown"],
+    ["0", "20"],
+    ["0", "20"],
+    ["", "unpaid"],
   ]);
   await state(0, "unpaid");
   assert.deepEqual(await shown(), [
@@ -202,13 +201,13 @@ test("the shipping export marks unpaid orders, and still imports as a tracking t
   for (const Teapot of [1, 2]) await buy({ Teapot });
   await exchange(1, "Vase");
   for (const order of [0, 2]) await state(order, "unpaid");
-  assert.deepEqual(await column("&shipping=true"), ["yes", "", "unknown"]);
+  assert.deepEqual(await column("&shipping=true"), ["yes", "", "yes"]);
   const table = await (await fetch(`${world.url}/orders?format=csv&shipping=true`)).text();
   const filled = table.replace(/^(\d+)(.*\),,)/gm, "$1$2DHL $1");
   assert.partialDeepStrictEqual(await client.importParcels(filled), { shipped: 3 });
 });
 
-test("an exchange is marked for packers while a payout program misses its difference at the provider", async (t) => {
+test("an exchange is marked for packers until a payout program finds its difference at the provider", async (t) => {
   const { world, buy, exchange, marks } = await openShop(t);
   const client = new BazaarClient({ url: world.url });
   t.after(() => client.close());
@@ -218,11 +217,10 @@ test("an exchange is marked for packers while a payout program misses its differ
   const provider = {
     payments: async () => payments,
     refund: () => assert.fail(),
-    acknowledge: () => assert.fail(),
   };
-  await client.payOut(1, provider, { record: true });
-  assert.deepEqual(await marks(), ["unpaidUnknown"]);
+  await client.payOut(1, provider);
+  assert.deepEqual(await marks(), ["unpaid"]);
   payments.push({ id: "pay-2", receivedMinor: 2_000, refunds: [] });
-  await client.payOut(1, provider, { record: true });
+  await client.payOut(1, provider);
   assert.deepEqual(await marks(), [""]);
 });

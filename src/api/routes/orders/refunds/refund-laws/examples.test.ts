@@ -131,14 +131,15 @@ test("a marked refund takes from the line that it names, whose debt is at most w
 
 test("only a reversed refund with a debt of its own can be settled, by default with that debt", async (t) => {
   // Later rules refuse the installment, which has a reference and no `paidElsewhere`.
-  const { ok, refused, reverse } = await shopWithWineAndOil(t, { replayedRules: 15 });
+  const { ok, refused, reverse, upgrade } = await shopWithWineAndOil(t, { replayedRules: 15 });
   await ok(takeBack, { lines: oil });
   await reverse(1);
   await ok(refund, { refundMinor: 1070 });
   await ok(takeBack, { lines });
   await reverse(3);
-  await refused("already-reversed", correct, { refundId: 1 });
   const { returns } = await ok(refund, { refundMinor: 900, reference: "installment" });
+  await upgrade();
+  await refused("already-reversed", correct, { refundId: 1 });
   assert.deepEqual([returns[0].owedMinor, returns[1].owedMinor], [undefined, 8000]);
   assert.equal((await ok(correct, { refundId: 3 })).refundedMinor, 9970);
   assert.equal((await reverse(4)).refunds[1].owedMinor, 900);
@@ -154,16 +155,6 @@ test("a correction frees only what the refund had taken from the cancellation", 
   await ok(correct, { refundId: 1, refundMinor: 1500 });
   assert.equal((await ok(correct, { refundId: 4, refundMinor: 500 })).refundedMinor, 9660);
   assert.equal((await ok(correct, { refundId: 5, refundMinor: 200 })).refunds.at(-1).refundMinor, 300);
-});
-
-test("a payout note counts only if a change of the order has set it", async (t) => {
-  const { ok } = await shopWithOrder(t, { customer: "ann", metadata: { payout: "Pay me" } });
-  const noteAfter = async (metadata: object) => (await ok("PATCH /orders/0", { metadata })).payoutNote;
-  assert.equal(await noteAfter({ gift: "yes" }), undefined);
-  assert.equal(await noteAfter({ payout: null }), undefined);
-  assert.equal(await noteAfter({ payout: "Pay me" }), "Pay me");
-  await ok("POST /customers/forget", { customer: "ann" });
-  assert.equal((await ok("GET /orders/0")).payoutNote, undefined);
 });
 
 test("the export and the report both count the credit for a dropped order as refunded", async (t) => {

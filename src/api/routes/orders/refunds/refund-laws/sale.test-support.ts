@@ -1,6 +1,6 @@
 /** Plays a history through the API, and keeps the staff's own notes of what they asked for. It computes no shares. */
 import assert from "node:assert/strict";
-import { safeDefaultsSince } from "../../../../../market/versions.ts";
+import { latestRules } from "../../../../../app/schema.ts";
 import {
   startWorld,
   type World,
@@ -138,6 +138,11 @@ export class Sale {
     const { minor, paidElsewhere, freedPaidElsewhere, reference } = action;
     const byDefault = this.refunds[note.id - 1].owedMinor ?? note.minor;
     const amount = Math.min(minor ?? byDefault, this.left + (note.isReversed ? 0 : note.minor));
+    // A reversal's debt stops the purchase, and staff must look before they pay by hand.
+    const purchase = `/orders/${this.order.number}/purchase`;
+    const { version, balance } =
+      paidElsewhere && this.owed > 0 ? await this.get(purchase) : { version: 0, balance: {} };
+    if (balance.stop === "unchecked") await this.post(`${purchase}/resume`, { version });
     const [replacement, freed] = await this.#change("refunds/correct", {
       ...{ refundId: note.id, paidElsewhere, freedPaidElsewhere, reference },
       ...(amount !== byDefault && { refundMinor: amount }),
@@ -170,7 +175,7 @@ export class Sale {
       if (!refundMinor) return undefined;
       const target = action.part !== "order" && this.#target(action);
       const isAmbiguous = reference !== undefined || this.owed > refundMinor;
-      const mustSayHow = isAmbiguous && this.world.market.rules.version >= safeDefaultsSince;
+      const mustSayHow = isAmbiguous && this.world.market.rules.version === latestRules;
       const mark = {
         paidElsewhere: paidElsewhere ?? (mustSayHow ? reference !== undefined : undefined),
         reference,
