@@ -355,7 +355,7 @@ test("the client records too much money, takes it back, exports the debt and wri
   await done(market.recordMovement(number, { takesBack: `${(await read()).movements.at(-1)?.id}` }));
   await done(market.settleByHand(number, { version: (await read()).version, dryRun: true }));
   assert.deepEqual(await market.payOut(number, provider), { outcome: "shortfall", amountMinor: 2_500 });
-  assert.match(await market.exportPurchasesInNeed({ decimal: "comma" }), /25,00/);
+  assert.match(await market.exportPurchasesInNeed({ decimal: "comma" }), /;shortfall;buyer;25;/);
   await done(market.settleByHand(number, { version: (await read()).version }));
   assert.deepEqual(await market.payOut(number, provider), { outcome: "settled", amountMinor: 0 });
   await assert.rejects(market.payOut(number + 1, provider), RangeError);
