@@ -28,7 +28,6 @@ const readReleasedLines = (name: string): string[] =>
 const modules = readReleasedLines("client-exports.txt").map((line) => line.split(" "));
 const parsers: Readonly<Record<string, Parser<object>>> = {
   parseHold: generated.parseHold,
-  parsePurchase: generated.parsePurchase,
   parseCashBookRow: generated.parseCashBookRow,
   parseSalesReport: generated.parseSalesReport,
   parseChanges,
@@ -36,7 +35,10 @@ const parsers: Readonly<Record<string, Parser<object>>> = {
   parseImport: generated.parseImported,
   parseOrders: (reply) => list(reply, "the orders").map(generated.parseOrder),
 };
-const samples = readReleasedLines("client-replies.jsonl").map((line) => JSON.parse(line) as Sample);
+/** A purchase is now a book of movements, which the replies of 1.0 lack. */
+const samples = readReleasedLines("client-replies.jsonl")
+  .map((line) => JSON.parse(line) as Sample)
+  .filter(({ parser }) => parser !== "parsePurchase");
 
 const parse = (parser: string, reply: unknown): object => present(parsers[parser], parser)(reply);
 

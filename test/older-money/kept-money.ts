@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 
 export interface ShownPurchase {
   readonly orders: readonly number[];
+  readonly references: readonly string[];
   readonly balance: {
     readonly owedBy: string;
     readonly amountMinor?: number;
@@ -11,9 +12,17 @@ export interface ShownPurchase {
     /** Only in 2.0: what the provider should have refunded in all, while that is unconfirmed. */
     readonly providerRefundsMinor?: number;
   };
-  readonly movements?: readonly { readonly method: string }[];
+  readonly movements?: readonly {
+    readonly id: string;
+    readonly method: string;
+    readonly amountMinor: number;
+  }[];
   readonly need?: { readonly reason: string };
-  readonly payments: readonly { readonly paid: string; readonly amountMinor: number }[];
+  readonly payments: readonly {
+    readonly paid: string;
+    readonly amountMinor: number;
+    readonly reference?: string;
+  }[];
   /** Only in 2.0: the card refunds that a program or staff have confirmed. */
   readonly providerRefundedMinor?: number;
   readonly payout?: { readonly reason?: string; readonly transferKey?: string };
@@ -59,6 +68,8 @@ export function assertKeepsDebt(
   const { owedBy, providerRefundsMinor } = older.balance;
   const { stop, unverified } = today.balance;
   if (stop !== undefined || debtOf(today) !== 0) assert.ok(today.need, "it is listed");
+  if (older.need && confirmedMinor === (older.providerRefundedMinor ?? 0))
+    assert.ok(today.need, "it stays listed");
   if (older.payout?.reason === "transferring" || older.payout?.transferKey !== undefined) {
     // A purchase shows one stop. The other remains when the shared payment is corrected.
     assert.ok(stop === "unchecked" || stop === "shared", "a transfer may be under way");

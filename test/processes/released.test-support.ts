@@ -14,7 +14,14 @@ import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { latestRules } from "../../src/app/schema.ts";
 import { currentDataDirectory } from "../../src/processes/supervisor/data-directory/successor.ts";
-import { type Listed, type NewNeeds, withoutNewNeeds } from "../frozen/listed-purchases.test-support.ts";
+import {
+  assertKeepsList,
+  assertKeepsPurchase,
+  hasRemovedFilter,
+  type Listed,
+  type NewNeeds,
+  withoutRemovedFields,
+} from "../frozen/listed-purchases.test-support.ts";
 
 /** Identifies the test data of one released version: the part after `format-` in its folder's name in test/released. */
 export type ReleasedFormat = number | `${number}-${string}`;
@@ -62,16 +69,16 @@ interface ReleasedPage {
   readonly next?: string;
 }
 
-/** The recorded reads still show what the requests to this removed route did. */
-const removedRoute = /^\/orders\/\d+\/refunds\/reverse$/;
+/** The recorded reads still show what the requests to these removed routes did. */
+const removedRoute = /^\/orders\/\d+\/(refunds\/reverse|purchase\/outcome)$/;
 
 function readCalls(format: ReleasedFormat): readonly RecordedCall[] {
   const path = releasedFile(format, "expected.json");
   const bytes = existsSync(path) ? readFileSync(path) : gunzipSync(readFileSync(`${path}.gz`));
-  return Object.values(JSON.parse(bytes.toString()) as object)
+  return Object.values(withoutRemovedFields<object>(JSON.parse(bytes.toString())))
     .filter(Array.isArray)
     .flat()
-    .filter((recorded) => !removedRoute.test(recorded.path));
+    .filter((recorded) => !removedRoute.test(recorded.path) && !hasRemovedFilter(recorded.path));
 }
 
 /** Reduces `given` to the shape of `expected`, because later versions may add fields and reword messages. */
@@ -141,6 +148,9 @@ const newNeeds: Readonly<Partial<Record<ReleasedFormat, NewNeeds>>> = {
   13: { shortfall: [5] },
 };
 
+/** It holds for the formats that have purchases. */
+const rulesOf = (format: ReleasedFormat): number => Number.parseInt(`${format}`, 10) + 2;
+
 /** Compares the list of purchases with a recorded page that had all of them. A page can end early at its time limit. */
 async function assertPurchasesMatchRelease(
   url: string,
@@ -154,11 +164,7 @@ async function assertPurchasesMatchRelease(
     if (next === undefined) break;
     address.searchParams.set("before", next);
   }
-  assert.deepEqual(
-    pickExpectedFields(recorded, withoutNewNeeds(listed, recorded, newNeeds[format] ?? {})),
-    recorded,
-    url,
-  );
+  assertKeepsList(listed, recorded, rulesOf(format), newNeeds[format]);
 }
 
 export async function assertRecordedReplies({ url }: Market, format: ReleasedFormat): Promise<void> {
@@ -179,6 +185,11 @@ export async function assertRecordedReplies({ url }: Market, format: ReleasedFor
     }
     if (path.startsWith("/purchases")) {
       await assertPurchasesMatchRelease(`${url}${path}`, reply as ReleasedPage, format);
+      continue;
+    }
+    if (path.endsWith("/purchase") && status === 200) {
+      const { data } = JSON.parse((await call(`${url}${path}`)).body);
+      assertKeepsPurchase(data, (reply as ReleasedPage).data as Listed, rulesOf(format));
       continue;
     }
     const given = { method, ...(body !== undefined && { body }), ...(key !== undefined && { key }) };

@@ -21,6 +21,7 @@ import { rowsOf } from "../../../src/market/state/market.ts";
 import { drawOrders, drawPurchase, prices } from "./draw-orders.test-support.ts";
 import { drawMovements, drawPayments, payLater } from "./draw-payments.test-support.ts";
 import { HistoryWriter } from "./history-writer.test-support.ts";
+import { keepBooks } from "./keep-books.test-support.ts";
 import { useSafeDefaults } from "./safe-defaults.test-support.ts";
 
 const byName = (name: string) => ({ kind: "name", name }) as const;
@@ -486,7 +487,7 @@ export function continueHistory(earlierEntries: readonly Uint8Array[]): readonly
   manageItems(shop);
   checkOut(shop);
   abandonCarts(shop);
-  drawOrders(shop, { 9: 15, 10: 30, 13: 20, 14: 10, 15: 10, 16: 15 }[latestRules] ?? 70);
+  drawOrders(shop, { 9: 15, 10: 30, 13: 20, 14: 10, 15: 10, 16: 15, 17: 10 }[latestRules] ?? 70);
   sellOut(shop);
   endSeason(shop);
   sellDownload(shop);
@@ -505,6 +506,7 @@ export function continueHistory(earlierEntries: readonly Uint8Array[]): readonly
     drawMovements(shop);
     useSafeDefaults(shop);
   }
+  if (shop.rules >= 17) keepBooks(shop);
   runSale(shop);
   administer(shop);
   keepAfterRestore(shop);

@@ -10,7 +10,7 @@ import type { HistoryWriter } from "./history-writer.test-support.ts";
 
 type Step = (shop: HistoryWriter, order: OrderNumber) => unknown;
 
-function ordersOfPurchase(shop: HistoryWriter, order: OrderNumber): readonly OrderNumber[] {
+export function ordersOfPurchase(shop: HistoryWriter, order: OrderNumber): readonly OrderNumber[] {
   const linked = new Set([order]);
   for (const number of linked)
     for (const other of linkedOrders(shop.order(number))) if (shop.orders.includes(other)) linked.add(other);
@@ -32,7 +32,7 @@ export const drawRevision = (shop: HistoryWriter, order: OrderNumber) =>
   };
 
 /** There are few ids, so that some purchases share a payment. */
-const drawPaymentId = (shop: HistoryWriter): string => `pi-${shop.rules}-${shop.integer(1, 30)}`;
+export const drawPaymentId = (shop: HistoryWriter): string => `pi-${shop.rules}-${shop.integer(1, 30)}`;
 
 /** The largest amount exceeds every charge. */
 const drawAmount = (shop: HistoryWriter) =>

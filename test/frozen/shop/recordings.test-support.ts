@@ -44,12 +44,10 @@ const pathsSince = {
   12: ["/orders?limit=1000&owed=true", "/orders/10/purchase"],
   13: [
     "/purchases?limit=100",
-    "/purchases?limit=100&unconfirmed=true",
     "/orders?limit=1000&reference=mistyped",
     "/changes?limit=1000&name=Boot%2013&prices=only",
   ],
   14: [
-    "/purchases?limit=100&unpaid=true",
     "/reports/sales?from=2023-11-14&to=2023-12-31&unpaid=true",
     "/stocks?limit=100&q=14%20boot&searchWords=true",
   ],

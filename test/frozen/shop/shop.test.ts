@@ -22,7 +22,14 @@ import { StoredRowCache } from "../../../src/market/state/stored-rows.ts";
 import { linePartsOf } from "../../../src/market/tables/order-line.ts";
 import { oldestServedRules } from "../../../src/market/versions.ts";
 import { computeWriteSet } from "../../../src/processes/replica/affected-items.ts";
-import { type Listed, type NewNeeds, withoutNewNeeds } from "../listed-purchases.test-support.ts";
+import {
+  assertKeepsList,
+  assertKeepsPurchase,
+  hasRemovedFilter,
+  type Listed,
+  type NewNeeds,
+  withoutRemovedFields,
+} from "../listed-purchases.test-support.ts";
 import { replay, withoutRemovedTables } from "../replay.test-support.ts";
 import { kindsWithoutSuccess, listOutcomes, readViews } from "./observe.test-support.ts";
 import { entriesOf, readRecordings } from "./recordings.test-support.ts";
@@ -86,43 +93,78 @@ const withoutDroppedExchanges = (path: string, view: unknown): unknown =>
     ? view.filter((row) => !(["94", "195"].includes(row.order_number) && row.kind.endsWith("return")))
     : view;
 
-/** Keyed by the rules of the release. It did not warn packers of these orders, for which a payout program missed money. */
-const newWarnings: Readonly<Record<number, readonly number[]>> = {
-  14: [48, 370, 429, 454],
-  15: [370, 429, 454, 538],
-};
-
-function withNewWarnings(path: string, view: unknown, rules: number): unknown {
+/**
+ * Releases took an exchange's unstated difference for paid, and did not warn packers of every debt. So an order may have
+ * a new warning if its purchase is listed today, with a buyer's debt or an unverified sum. No warning may go.
+ */
+function withNewWarnings(path: string, then: unknown, now: unknown, listed: readonly Listed[]): unknown {
   const warning = path.startsWith("/to-ship")
     ? { unpaidUnknown: true }
     : path.includes("shipping=true") && { unpaid: "unknown" };
-  if (!warning || !Array.isArray(view)) return view;
-  return view.map((row) =>
-    newWarnings[rules]?.includes(Number(row.number ?? row.order_number)) ? { ...row, ...warning } : row,
+  if (!warning || !Array.isArray(then) || !Array.isArray(now)) return then;
+  const doubted = listed.flatMap(({ orders, balance }) =>
+    balance.owedBy === "buyer" || balance.unverified ? orders : [],
   );
+  return then.map((row, i) => {
+    const isWarned = now[i]?.unpaidUnknown === true || now[i]?.unpaid === "unknown";
+    const isNew = isWarned && !row.unpaid && doubted.includes(Number(row.number ?? row.order_number));
+    return isNew && (path.startsWith("/to-ship") || "unpaid" in row) ? { ...row, ...warning } : row;
+  });
 }
+
+/** Keyed by the rules of the release. The order is partly paid, and its erased payment now makes its sum unverified. */
+const newlyUnverified: Readonly<Record<number, { readonly order: string; readonly period: number }>> = {
+  14: { order: "379", period: 16 },
+  16: { order: "703", period: 25 },
+};
+
+function withUnverifiedOrder(path: string, view: unknown, rules: number): unknown {
+  const unverified = newlyUnverified[rules];
+  if (unverified === undefined) return view;
+  if (/(revenue|payments)=true/.test(path) && Array.isArray(view))
+    return view.map((row) =>
+      row.order_number === unverified.order && row.unpaid ? { ...row, unpaid: "" } : row,
+    );
+  if (!/^\/reports\/sales.*unpaid=true/.test(path)) return view;
+  const report = structuredClone(view) as Record<"total", Counts> & Record<"periods", readonly Counts[]>;
+  for (const counts of [report.total, present(report.periods[unverified.period], "a period")])
+    counts.unpaidUnknown++;
+  return report;
+}
+type Counts = { unpaidUnknown: number };
+
+/** This row corrects a method to itself, which the recording sent past the API. It has only amounts of 0. */
+const withoutEmptyRow = (path: string, view: unknown): unknown =>
+  path.startsWith("/reports/cash-book") && Array.isArray(view)
+    ? view.filter(({ position }) => Number(position) !== 7198)
+    : view;
 
 const unpaidSince14 = [460, 461, 465, 466, 467, 469, 471, 477, 479];
 
 /**
- * Keyed by the rules of the release. It had no need for a plain debt, or for a shared payment without a refund, and
- * listed a card refund only on request. Order 79 has a withdrawn card refund, and order 443 an unstated difference.
+ * Keyed by the rules of the release. It did not list a plain debt, a shared payment without a refund, or every unknown
+ * balance, and listed a card refund only on request.
  */
 const newNeeds: Readonly<Record<number, NewNeeds>> = {
-  13: { shared: [29, 191, 291, 339, 360, 372, 383], shortfall: [356], unconfirmed: [338] },
+  13: {
+    shared: [29, 191, 291, 339, 360, 372, 383],
+    shortfall: [356],
+    unconfirmed: [338],
+    unchecked: [345, 364],
+  },
   14: {
     shared: [29, 191, 291, 339, 360, 372, 383, 422, 441, 481],
     shortfall: unpaidSince14,
-    unconfirmed: [79, 338],
-    "no-payment": [443],
+    unconfirmed: [338],
+    unchecked: [79, 345, 364],
   },
   15: {
     shared: [29, 191, 291, 339, 360, 372, 383, 441, 481, 544, 584, 589],
     shortfall: [4, ...unpaidSince14, 563, 564, 568, 569, 570, 572, 574, 580, 582],
-    unconfirmed: [79, 338],
-    "no-payment": [443],
-    none: [556],
+    unconfirmed: [338],
+    unchecked: [79, 345, 364, 552, 556],
   },
+  16: { unchecked: [345, 364, 552] },
 };
 
 const recordings = readRecordings();
@@ -133,7 +175,7 @@ for (const [i, recording] of recordings.entries()) {
 
   test(`under rules ${rules}, every kind of command succeeds, and each command leaves its order as in the release`, () => {
     const outcomes = listOutcomes(entries, entries.length - recording.entries.length);
-    assertSameExceptNewFields(outcomes, recording.outcomes, "outcomes", rules);
+    assertSameExceptNewFields(outcomes, withoutRemovedFields(recording.outcomes), "outcomes", rules);
     assert.deepEqual(kindsWithoutSuccess(recording.kinds, outcomes), []);
   });
 
@@ -155,14 +197,19 @@ for (const [i, recording] of recordings.entries()) {
   testViews(
     `the shop's history up to rules ${rules} gives the release's orders, feed, reports and exports`,
     async () => {
-      const paths = Object.keys(recording.views).filter((path) => !changedExports[rules]?.includes(path));
+      const paths = Object.keys(recording.views).filter(
+        (path) => !changedExports[rules]?.includes(path) && !hasRemovedFilter(path),
+      );
       const views = await readViews(entries, paths);
+      const listed = (views["/purchases?limit=100"] ?? []) as readonly Listed[];
       for (const path of paths) {
         const [now, then] = [views, recording.views].map((all) => withoutDroppedExchanges(path, all[path]));
-        const comparable = path.startsWith("/purchases")
-          ? withoutNewNeeds(now as Listed[], then as Listed[], newNeeds[rules] ?? {})
-          : now;
-        assertSameExceptNewFields(comparable, withNewWarnings(path, then, rules), path, rules);
+        if (path.endsWith("/purchase")) assertKeepsPurchase(now as Listed, then as Listed, rules);
+        else if (now === listed) assertKeepsList(listed, then as Listed[], rules, newNeeds[rules]);
+        else {
+          const kept = withUnverifiedOrder(path, withoutEmptyRow(path, withoutRemovedFields(then)), rules);
+          assertSameExceptNewFields(now, withNewWarnings(path, kept, now, listed), path, rules);
+        }
       }
     },
   );

@@ -17,7 +17,13 @@ import {
   statedWay,
 } from "../order-payment.ts";
 import { owedAmount, type PurchaseOrders, parentOf } from "../purchase.ts";
-import { balanceOf, isDebtKnown, providerRefundedAmount, reportedDebt } from "./inferred-balance.ts";
+import {
+  balanceOf,
+  isDebtKnown,
+  providerRefundedAmount,
+  replayEntries,
+  reportedDebt,
+} from "./inferred-balance.ts";
 import {
   lastSettlementByHand,
   latestOutcome,
@@ -32,6 +38,9 @@ const isOlder = (event: OrderEvent): boolean =>
   event.kind === "payment-changed"
     ? event.book === undefined
     : event.kind === "money-moved" || event.kind === "payout-recorded" || event.kind === "purchase-settled";
+
+const isOlderCorrection = (event: OrderEvent): boolean =>
+  event.kind === "refund-reversed" || (event.kind === "refund-corrected" && !event.keepsMethod);
 
 function statedElsewhereBefore(history: OrderHistory, position: number): number {
   const [state] = statesBefore([{ cancellation: undefined, ...history }], position);
@@ -96,6 +105,22 @@ function arePaymentsReplaced(states: States, position: number): boolean {
   return before.size > 0 && before.isDisjointFrom(digestsOf(states));
 }
 
+/** Whether a correction after the position `since` has withdrawn a card refund that the provider may have made. */
+function mayHaveRefundedMore(states: States, since: number, confirmedMinor: number): boolean {
+  const dueBefore = (position: number): number => {
+    const earlier = statesWithPaymentsBefore(states, position);
+    return earlier.some((state) => currentDigest(state) !== undefined)
+      ? replayEntries(earlier).refundsMinor
+      : 0;
+  };
+  return states
+    .flatMap(({ events = [] }) => events)
+    .filter(
+      (event) => event.position > since && (event.kind === "payment-changed" || isOlderCorrection(event)),
+    )
+    .some(({ position }) => dueBefore(position) > Math.max(confirmedMinor, dueBefore(position + 1)));
+}
+
 /** Whether the older records leave the debt, or what the provider has refunded, in doubt. */
 function isInDoubt(purchase: PurchaseOrders, debtMinor: number): boolean {
   const { states } = purchase;
@@ -105,7 +130,9 @@ function isInDoubt(purchase: PurchaseOrders, debtMinor: number): boolean {
     // An assumed payment has a stop of its own.
     const [first] = states;
     const isAssumed = first !== undefined && chargedAmount(first) > 0 && wayOf(states, first) === undefined;
-    return !isAssumed || hasUnstatedDifference(states) || states.some((state) => owedAmount(state) > 0);
+    const isReopened =
+      lastSettlementByHand(states) !== undefined || states.some((state) => owedAmount(state) > 0);
+    return !isAssumed || isReopened || hasUnstatedDifference(states);
   }
   if (balance.providerRefundsMinor !== undefined) return providerRefundedAmount(states) === undefined;
   return debtMinor !== (balance.owedBy === "shop" ? -1 : 1) * (balance.amountMinor ?? 0);
@@ -115,10 +142,9 @@ function isInDoubt(purchase: PurchaseOrders, debtMinor: number): boolean {
 export function olderStepsOf({ states: all, missingOrders }: PurchaseOrders): readonly BookStep[] {
   // Commands of older kinds are refused once the book has a change of its own.
   const end = Math.min(Number.MAX_SAFE_INTEGER, ...all.flatMap(bookEventsOf).map(({ position }) => position));
-  const hasOlder = (state: OrderState): boolean => state.events?.some(isOlder) || owedAmount(state) > 0;
-  const mayBeOlder =
-    all.length > 1 ||
-    all.some(({ events }) => events?.some((event) => isOlder(event) || event.kind === "refund-reversed"));
+  const hasOlder = ({ events = [] }: OrderState): boolean =>
+    events.some((event) => isOlder(event) || isOlderCorrection(event));
+  const mayBeOlder = all.length > 1 || all.some(hasOlder);
   const states = mayBeOlder ? statesWithPaymentsBefore(all, end) : [];
   const order = states[0]?.order.number;
   if (order === undefined || !(states.some(hasOlder) || hasUnstatedDifference(states))) return [];
@@ -148,7 +174,8 @@ export function olderStepsOf({ states: all, missingOrders }: PurchaseOrders): re
     steps.push({ position, movements: [{ ...movement, method: "written-off", state: "done" }] });
   }
   const debtMinor = debtWithoutRefunds(states) + refundedMinor - writtenOffMinor;
-  if (isReplaced || isInDoubt({ states, missingOrders }, debtMinor))
+  const isWithdrawn = mayHaveRefundedMore(states, (settlement ?? compared)?.position ?? 0, refundedMinor);
+  if (isReplaced || isWithdrawn || isInDoubt({ states, missingOrders }, debtMinor))
     steps.push({ position: end - 0.5, stop: "unchecked" });
   return steps;
 }
