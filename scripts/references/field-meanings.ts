@@ -134,7 +134,6 @@ const meanings: Readonly<Record<string, string>> = {
   transfer: "The units that were moved between two locations.",
   changed: "The order's number, and its metadata after the change.",
   balance: "Whether the buyer or the shop still owes money, and how much.",
-  "CashBookRow.settled": "Only in a settlement: the balance that it ended.",
   "CashBookRow.by": "Who entered the change, if the request had a key.",
   "Order.balance":
     "Only in the reply to a request with `dryRun`: who would owe how much for the order and its exchanges if the request were carried out.",

@@ -6,6 +6,9 @@ interface ReplyData {
   readonly id: string | number;
   readonly number: number;
   readonly version: number;
+  readonly references: readonly string[];
+  readonly chargeMinor: number;
+  readonly claim: { readonly id: string; readonly attempt: number };
   readonly failing?: readonly { readonly change: string }[];
   readonly [index: number]: ReplyData;
 }
@@ -75,14 +78,18 @@ async function tourOrders(call: Call): Promise<void> {
   await call(`POST ${order}/refunds`, { refundMinor: 500 });
   await call(`POST ${order}/refunds/correct`, { refundId: 1, refundMinor: 700 });
   // A purchase's version is a log position.
-  const onPurchase: Call = (request, body) => call(request, body, ["version"]);
+  const onPurchase: Call = (request, body) => call(request, body, ["version", "id", "claim", "of"]);
   const readVersion = async (): Promise<number> => (await onPurchase(`GET ${order}/purchase`)).version;
-  await onPurchase(`POST ${order}/purchase/outcome`, {
-    version: await readVersion(),
-    outcome: "failed",
-    amountMinor: 700,
-  });
+  const { references, chargeMinor } = await onPurchase(`GET ${order}/purchase`);
+  const received = [{ id: references[0], receivedMinor: chargeMinor + 700, refunds: [] }];
+  const { claim } = await call(
+    `POST ${order}/purchase/copy`,
+    { version: await readVersion(), payments: received },
+    ["version", "id"],
+  );
+  await onPurchase(`POST ${order}/purchase/refusal`, { claim: claim.id, attempt: claim.attempt });
   await onPurchase("GET /purchases");
+  await onPurchase(`POST ${order}/purchase/resume`, { version: await readVersion() });
   await onPurchase(`POST ${order}/purchase/settle`, { version: await readVersion() });
   await call(`POST /orders/${await place()}/payment`, { paid: "elsewhere" });
   const reserved = await call("POST /orders", { ...mugs, paid: "unpaid" });

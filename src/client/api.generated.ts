@@ -943,7 +943,7 @@ export interface components {
             readonly reference?: string;
             /** @description The `id` of a movement that was entered by mistake. It is undone whole. */
             readonly takesBack?: string;
-            /** @description Send true to record that more came in, or was refunded at the provider, than was owed. */
+            /** @description Send true to record what has happened although Bazaar would refuse it: more came in, or was refunded at the provider, than was owed. Or you had paid by hand what an `unchecked` purchase shows as owed. */
             readonly overpaid?: boolean;
             /** @description Always refused. Use `takesBack`. */
             readonly correction?: unknown;

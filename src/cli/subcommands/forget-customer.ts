@@ -33,15 +33,10 @@ async function purchaseFilter(
 /** Names the open refunds and unpaid purchases while their references are still known. The market decides what they prevent. */
 async function reportOpenMoney(flags: Flags, customer: string | undefined): Promise<readonly OpenRefund[]> {
   const filter = await purchaseFilter(flags, customer);
-  const found = filter ? await findOpenRefunds(flags.data, filter) : [];
-  const open = found.filter(({ need }) => need);
+  const open = filter ? await findOpenRefunds(flags.data, filter) : [];
   if (open.length > 0 && !flags.json)
     console.error(
-      `${open.map(describeOpenRefund).join("\n")}\nNo program can pay these after the erasure. Check them at your provider, and settle them by hand (docs/build/payouts.md).`,
-    );
-  for (const unpaid of found.filter(({ need }) => !need))
-    console.error(
-      `${describeOpenRefund(unpaid)} After the erasure, Bazaar cannot tell you who the buyer is.`,
+      `${open.map(describeOpenRefund).join("\n")}\nAfter the erasure, no program can pay these, and Bazaar cannot tell you who the buyer is (docs/build/payouts.md).`,
     );
   return open;
 }

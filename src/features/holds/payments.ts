@@ -8,6 +8,7 @@
 import { type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { orderPlaced } from "../../market/changes/order-changes.ts";
+import { refusedPaymentIndexed } from "../../market/changes/refused-payment.ts";
 import { type AnyCommand, command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import type { Policy } from "../../market/core/policy.ts";
@@ -41,6 +42,7 @@ import {
   refundKeptByRestore,
   refusedPaymentKeptByRestore,
   refusePayment,
+  storeRefundDue,
 } from "./refunds.ts";
 import {
   defineHoldChange,
@@ -177,7 +179,7 @@ function retakeEndedHold(
   const selected = reallocateLines(market, hold, retakeCheck);
   const end = holdEndMovedToNow(market, ended);
   if ("reason" in selected) {
-    storeEndedHold(transaction, refundDue, {
+    storeRefundDue(transaction, {
       ...paid,
       end,
       marks: { ...hold.marks, refundCause: selected.reason },
@@ -296,7 +298,15 @@ const settleCommand = command({
     ...otherPaymentRefusals,
     asTransient(refusal("hold-unloaded", 121, {})),
   ],
-  changes: [holdEnded, holdRetaken, refundDue, paymentRefused, paymentDoubted, orderPlaced],
+  changes: [
+    holdEnded,
+    holdRetaken,
+    refundDue,
+    paymentRefused,
+    paymentDoubted,
+    refusedPaymentIndexed,
+    orderPlaced,
+  ],
   decide(transaction, request) {
     const { market } = transaction;
     const found =

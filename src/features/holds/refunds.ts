@@ -7,8 +7,10 @@ import { type Codec, type CodecValue, optional, record, type ValueOf } from "../
 import { ticks } from "../../lib/units.ts";
 import { type ChangeKind, change } from "../../market/changes/change.ts";
 import { withoutCustomer } from "../../market/changes/erased-rows.ts";
+import { refusedPaymentIndexed } from "../../market/changes/refused-payment.ts";
 import { affectsAllItems, command, loadsNothing } from "../../market/core/command.ts";
 import type { IrreversibleChange } from "../../market/core/feature.ts";
+import { referenceDigest } from "../../market/money/order-payment.ts";
 import { type Market, tableIndexOf } from "../../market/state/market.ts";
 import { putRow, recordChange, type Transaction } from "../../market/state/transaction.ts";
 import { personalText } from "../../market/values/field-codecs.ts";
@@ -16,6 +18,7 @@ import { workPerTurn } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
 import { hasFinalOutcome } from "./payment-outcomes.ts";
 import { describeHold, holdEnded, holdFromJournalChange, keyedByHold, renderHoldChange } from "./replies.ts";
+import { holdRules } from "./requests.ts";
 import { evictOldestEndedHolds, expireHold, storeEndedHold } from "./rules.ts";
 import {
   type HoldEnd,
@@ -120,6 +123,17 @@ export function storeHoldWithPayment(
   evictOldestEndedHolds(transaction);
 }
 
+function indexRefusedPayment(transaction: Transaction, reference: string | undefined): void {
+  if (reference !== undefined && holdRules.of(transaction.market).recordsDoubts)
+    recordChange(transaction, refusedPaymentIndexed, { digest: referenceDigest(reference) });
+}
+
+/** Ends the hold for good, because the payment that its `reference` names must be refunded. */
+export function storeRefundDue(transaction: Transaction, hold: Parameters<typeof storeEndedHold>[2]): void {
+  storeEndedHold(transaction, refundDue, hold);
+  indexRefusedPayment(transaction, hold.reference);
+}
+
 /**
  * Records that a payment for the hold was refused, and must be refunded. Until the deadline for late payments, another
  * payment can still turn the hold into an order.
@@ -131,6 +145,7 @@ export function refusePayment(
   reference: string | undefined,
 ): void {
   storeHoldWithPayment(transaction, paymentRefused, withRefusedPayment(hold, [refused]), reference);
+  indexRefusedPayment(transaction, reference);
 }
 
 /**
@@ -173,7 +188,7 @@ export const keepRefund = command({
   work: workPerTurn,
   replies: [],
   refusals: [],
-  changes: [holdEnded, refundDue, paymentRefused],
+  changes: [holdEnded, refundDue, paymentRefused, refusedPaymentIndexed],
   decide(transaction, { refunded, refused, reference }) {
     const { market } = transaction;
     const known = tableIndexOf(market, holdsTable).find(refunded.hold);
@@ -186,7 +201,7 @@ export const keepRefund = command({
     if (hasFinalOutcome(known)) return;
     if (known !== undefined && known.end === undefined) expireHold(transaction, known);
     const end = holdEndMovedToNow(market, refunded.end as HoldEnd);
-    storeEndedHold(transaction, refundDue, withRefusedPayment({ ...restored, end }, known?.marks?.refused));
+    storeRefundDue(transaction, withRefusedPayment({ ...restored, end }, known?.marks?.refused));
   },
   describe: ({ refunded }) => `keep the refund for ${describeHold(refunded.hold)}`,
 });

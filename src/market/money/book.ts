@@ -23,7 +23,7 @@ import { type PurchaseOrders, parentOf, purchaseOrdersMax } from "./purchase.ts"
 
 /** A purchase's orders, and the facts about it that are not in them. */
 export interface Purchase extends PurchaseOrders {
-  /** Whether another purchase names one of its payments. */
+  /** Whether another purchase names one of its payments, or a checkout has refused one. */
   readonly isShared?: boolean;
   /** The position after which the market's last restore resumed. */
   readonly restoredAt?: number | undefined;

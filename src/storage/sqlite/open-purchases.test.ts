@@ -183,6 +183,18 @@ test("a dropped purchase is read again only when another order names its payment
   );
   assert.deepEqual(await read(), [101, 7]);
 
+  // A checkout refuses the second payment for a hold, and an order names that payment all the same.
+  const hold = [1, 2, 3, 4];
+  const settle = (reference: string) => ({ kind: "settle-hold", hold, reference, searched: 0, recorded: 0 });
+  send(
+    { kind: "hold", hold, shape: "single", lines: [named("Rope", 1)], seconds: 60 },
+    settle("first"),
+    settle("second"),
+  );
+  assert.deepEqual(await read(), [101, 7]);
+  send(buy("second"));
+  assert.deepEqual(await read(), [105, 101, 7]);
+
   database.exec("INSERT INTO copying VALUES (1, hex(zeroblob(16)))");
   await assert.rejects(read, { code: "unavailable" });
 });

@@ -16,7 +16,7 @@ import { bookOf, paymentDigestsOf } from "../../market/money/book.ts";
 import { namedDigestsOf } from "../../market/money/movements.ts";
 import { gatherPurchase, hasMoneyChanges, numbersOf } from "../../market/money/purchase.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
-import { uniteDescending } from "./indexes/payment-index.ts";
+import { checkoutRow, type paymentFinder, uniteDescending } from "./indexes/payment-index.ts";
 import { sharedPaymentFinder } from "./indexes/shared-payments.ts";
 import { noStateFailure } from "./read-failures.ts";
 import { readState, readUnfinishedCopyHash } from "./tables/tables.ts";
@@ -34,17 +34,15 @@ interface OrderChange {
   readonly number: number;
 }
 
-/** Each lists the order numbers between `after` and `before`, newest first. */
-interface Finders {
+type Finders = ReturnType<typeof paymentFinder> & {
+  /** Lists the order numbers between `after` and `before`, newest first. */
   ofReference(reference: string, after: number, before: number): Iterable<number>;
-  ofLaterDigest(digest: number, after: number, before: number): Iterable<number>;
-  withMoneyChange(after: number, before: number): Iterable<number>;
-}
+};
 
 export function openPurchaseFinder(
   database: Database.Database,
   read: (number: number) => OrderState | undefined,
-  { ofReference, ofLaterDigest, withMoneyChange }: Finders,
+  { ofReference, ofLaterDigest, withMoneyChange, isRefused }: Finders,
 ) {
   const changesAfter = database.prepare<OrderChange, OrderChange>(changedOrdersSql);
   /** Order numbers, ascending. While `loadStep` is still collecting them, they descend. */
@@ -85,7 +83,7 @@ export function openPurchaseFinder(
     );
   }
 
-  const scanPayments = sharedPaymentFinder(database, read, ofPayment, {
+  const scanPayments = sharedPaymentFinder(database, read, ofPayment, isRefused, {
     onShared(digest, naming, first) {
       sharers.getOrInsertComputed(digest, () => new Set()).add(naming);
       sharing.add(first);
@@ -113,7 +111,7 @@ export function openPurchaseFinder(
       const other = own.includes(number) ? undefined : read(number);
       if (other?.order.side === "buy" && namedDigestsOf(other).includes(digest)) return true;
     }
-    return false;
+    return isRefused(digest);
   }
 
   function isOpen(state: OrderState): boolean {
@@ -141,7 +139,7 @@ export function openPurchaseFinder(
       if (!isLoaded || !scanPayments()) return false;
       const changes = changesAfter.all(lastChange);
       for (const change of changes) {
-        addPurchase(change.number);
+        if (change.number !== checkoutRow) addPurchase(change.number);
         lastChange = change;
       }
       return changes.length < ordersPerStep;

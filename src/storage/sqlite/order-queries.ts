@@ -78,7 +78,8 @@ export function prepareOrderQueries(
       "AND NOT EXISTS (SELECT 1 FROM skipped_orders WHERE first <= +$number AND next > +$number)",
   );
   const withReversal = negativeRefundFinder(database);
-  const { cancelled, ofLaterDigest, withMoneyChange } = paymentFinder(database);
+  const payments = paymentFinder(database);
+  const { cancelled, ofLaterDigest, withMoneyChange } = payments;
   const finder = orderFinder(database);
   const { ofSearch, ofUsedItem } = searchFinder(database);
   const ofUse = usedItemFinder(database, ofUsedItem);
@@ -106,7 +107,7 @@ export function prepareOrderQueries(
       finder.ofReference(reference, after, before),
       ofLaterDigest(referenceDigest(reference), after, before),
     );
-  const open = openPurchaseFinder(database, byNumber, { ofReference, ofLaterDigest, withMoneyChange });
+  const open = openPurchaseFinder(database, byNumber, { ...payments, ofReference });
 
   /** For each indexed condition of the filter, a descending list of the order numbers that may match it. */
   const conditionLists = ({

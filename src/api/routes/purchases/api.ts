@@ -38,11 +38,6 @@ const staffMakeRefunds = problem(
   'This shop\'s staff are told to make card refunds, so a program would pay them twice. Set "card-refunds" to "program" in the bazaar.json of each host, and restart it.',
 );
 
-const outdatedProgram = problem(
-  "forbidden",
-  'This payout program was written for Bazaar 2.0, and pays nothing any more. Install the client of 3.0, and pass runPayouts the adapter from "bazaar-client/stripe". The manual\'s page on refunds describes other adapters. Staff use POST /orders/{number}/movements to mark a refund as made.',
-);
-
 /** The market's reply has digests, because a stored reply must hold no payment's id. */
 function showClaim(decision: Decision, payments: readonly ProviderPayment[]): object {
   if (decision.kind !== "copied" || decision.claim === undefined) return {};
@@ -165,13 +160,6 @@ export const api = featureApi({
             ...call.body,
           }),
         ),
-    }),
-    route("POST /orders/:number/purchase/outcome", {
-      ...orderRouteOptions,
-      summary:
-        "Always refused. It stops a payout program that was written for Bazaar 2.0, and names the upgrade step.",
-      errors: ["forbidden"],
-      handle: ({ http }) => rejectRequest(http, outdatedProgram),
     }),
   ],
   replies: { copied: { show: () => ({}) } },

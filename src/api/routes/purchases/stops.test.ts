@@ -166,6 +166,18 @@ test("a shared payment stops both purchases through erasures, until one is corre
   await lists(["1: shortfall 100", "0: shared 0"]);
 });
 
+test("a payment that a checkout has refused pays for no order", async (t) => {
+  const { ok, send, buy, state, balance } = await moneyShop(t);
+  const { id } = await ok("POST /holds", { name: "Vase", quantity: 1 });
+  for (const reference of ["first", "second"])
+    await send(`POST /holds/${id}/confirm`, { reference, ifExpired: "retake" });
+  assert.deepEqual(await balance(), { owedBy: "nobody" });
+  await buy({ reference: "second" });
+  assert.equal((await balance(1)).stop, "shared");
+  await state({ paid: "unpaid" }, 1);
+  assert.deepEqual(await balance(1), { owedBy: "buyer", amountMinor: 100 });
+});
+
 test("a write-off ends a debt, a later refund is paid, and a change at the provider stops the purchase", async (t) => {
   const { buy, refund, settle, pays, refundAtProvider, move, idAt, purchase } = await moneyShop(t, {
     p: 100,

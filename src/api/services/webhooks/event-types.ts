@@ -52,6 +52,7 @@ const subjects: Readonly<
   "payment-erased": "hidden",
   "payout-recorded": "hidden",
   "book-copied": "hidden",
+  "refused-payment-indexed": "hidden",
   "order-left-unpaid": "hidden",
   "payment-implied": "hidden",
   "payout-prompted": "hidden",

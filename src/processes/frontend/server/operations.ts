@@ -274,6 +274,12 @@ function unknownPathAdvice(path: string, resource: string, ofDialect: string | u
   return ofDialect && sampleResources.includes(resource) ? `${advice} ${ofDialect}` : advice;
 }
 
+/** The payout program of release 2.0 retries every error but a 403. */
+const outdatedPayoutProgram = problem(
+  "forbidden",
+  'This payout program was written for Bazaar 2.0, and pays nothing any more. Install the client of 3.0, and pass runPayouts the adapter from "bazaar-client/stripe". The manual\'s page on refunds describes other adapters. To mark a refund as made, use POST /orders/{number}/movements.',
+);
+
 /** An error repeats a path up to this length, which leaves room for a hold's id. */
 const quotedPathMax = 200;
 
@@ -287,6 +293,7 @@ export function answerUnknownPath(
   path: string,
   showsProcesses: boolean,
 ): void {
+  if (path.endsWith("/purchase/outcome")) return respondProblem(http, outdatedPayoutProgram);
   const { method, url = "" } = http.request;
   const advice = unknownPathAdvice(path, resource, dialectAdvice(method, url));
   const notFound = problem(

@@ -9,7 +9,10 @@ import { moneyEventKinds } from "../../../market/money/purchase.ts";
 import type { BookChange } from "../../../market/tables/book-change.ts";
 import { refundFinder } from "./refund-finder.ts";
 
-const indexedKinds = new Set([...moneyEventKinds, "order-left-unpaid"]);
+const indexedKinds = new Set([...moneyEventKinds, "order-left-unpaid", "refused-payment-indexed"]);
+
+/** Stands for the order's number in the row of a payment that a checkout has refused. */
+export const checkoutRow = -1;
 
 interface IndexedChange {
   readonly kind: string;
@@ -22,7 +25,7 @@ interface IndexedChange {
 export function paymentEventWriter(database: Database.Database): (row: JournalRow) => void {
   const add = database.prepare("INSERT INTO payment_events VALUES (?, ?, ?)");
   return ({ position, entries }) => {
-    for (const { kind, order, digest, book } of entries as readonly IndexedChange[])
+    for (const { kind, order = checkoutRow, digest, book } of entries as readonly IndexedChange[])
       if (indexedKinds.has(kind) || (kind === "payment-erased" && digest !== undefined))
         add.run(order, position, digest ?? book?.movements?.find(isPayment)?.digest ?? null);
   };
@@ -62,6 +65,7 @@ export function paymentFinder(database: Database.Database) {
   ];
   return {
     cancelled,
+    isRefused: (digest: number): boolean => [...withDigest(checkoutRow - 1, 0, digest)].length > 0,
     ofLaterDigest: (digest: number, after: number, before: number): Iterable<number> =>
       withDigest(after, before, digest),
     withMoneyChange: (after: number, before: number): Iterable<number> =>

@@ -1,5 +1,5 @@
 /**
- * Finds the purchases that name the same payment as another. A stored index would slow every checkout down, so the
+ * Finds the purchases that name the same payment as another, or one that a checkout has refused. A stored index would slow every checkout down, so the
  * reader scans the references when it is first asked, and later only the new ones. A Bloom filter of their digests
  * tells which few references are worth a look-up. A purchase may be found although it was corrected, so the caller must check.
  * If the other order was erased before it was scanned, a purchase may be missed. It is still listed once it has a refund.
@@ -11,6 +11,7 @@ import { currentDigest, referenceDigest, referencesByDigest } from "../../../mar
 import { sharersMax } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { KeyBloomFilter } from "./key-filter.ts";
+import { checkoutRow } from "./payment-index.ts";
 
 const rowsPerStep = 256;
 
@@ -31,6 +32,7 @@ export function sharedPaymentFinder(
     after: number,
     before: number,
   ) => Iterable<number>,
+  isRefused: (digest: number) => boolean,
   { onShared, onNamed }: PaymentListener,
 ): () => boolean {
   const nextEvents = database
@@ -66,9 +68,10 @@ export function sharedPaymentFinder(
     onNamed(digest);
     digestBytes.writeDoubleLE(digest);
     const key = hash128(digestBytes);
-    const state = seen.mayHave(key) ? readNaming(number, digest) : undefined;
+    const state = seen.mayHave(key) && number !== checkoutRow ? readNaming(number, digest) : undefined;
     seen.add(key);
     if (state === undefined) return;
+    if (isRefused(digest)) onShared(digest, number, firstOf(state));
     const reference = referencesByDigest([state]).get(digest);
     const find = (after: number, before: number): Iterable<number> =>
       ofPayment(digest, reference, after, before);

@@ -1,6 +1,7 @@
 /** Reads a purchase's orders, and those that share its payments. Sharing is found here, so that a checkout pays nothing for it. */
 import type { OrderNumber } from "../../../../lib/units.ts";
 import { changesAsOf } from "../../../../market/changes/order-changes.ts";
+import { refusedPaymentKey } from "../../../../market/changes/refused-payment.ts";
 import { type Book, bookOf, type Purchase, paymentDigestsOf } from "../../../../market/money/book.ts";
 import {
   collectPurchase,
@@ -48,6 +49,16 @@ async function readSharers(
   return [...sharers].slice(0, sharersMax).sort((a, b) => a - b);
 }
 
+async function hasRefusedPayment(reads: TableReads, book: Book): Promise<boolean> {
+  for (const digest of paymentDigestsOf(book))
+    for (let after: number | undefined = 0; after !== undefined;) {
+      const { rows, next } = await reads.readSelectedChanges({ key: refusedPaymentKey(digest) }, after, 1);
+      if (rows.length > 0) return true;
+      after = next;
+    }
+  return false;
+}
+
 export interface FoundPurchase extends Purchase {
   readonly sharedWith: readonly OrderNumber[];
   readonly book: Book;
@@ -57,7 +68,7 @@ export async function readBook(reads: TableReads, orders: PurchaseOrders): Promi
   const unshared = { ...orders, isShared: false, restoredAt: reads.restoredAt };
   const book = bookOf(unshared);
   const sharedWith = await readSharers(reads, orders, book);
-  const purchase = { ...unshared, isShared: sharedWith.length > 0 };
+  const purchase = { ...unshared, isShared: sharedWith.length > 0 || (await hasRefusedPayment(reads, book)) };
   return { ...purchase, sharedWith, book: purchase.isShared ? bookOf(purchase) : book };
 }
 

@@ -1,7 +1,7 @@
 /** Reads what is unpaid of orders, for the report, the exports and the packers. An ordinary order costs no read. */
 import type { OrderNumber } from "../../../../lib/units.ts";
 import { balanceOf, unpaidByOrder } from "../../../../market/money/balance.ts";
-import { bookEventsOf, uncollectedAmount } from "../../../../market/money/order-payment.ts";
+import { uncollectedAmount } from "../../../../market/money/order-payment.ts";
 import { numbersOf } from "../../../../market/money/purchase.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
 import type { TableReads } from "../../../http/exports/table-reads.ts";
@@ -33,13 +33,14 @@ export async function readUnpaidMark(
   if (
     uncollectedAmount(state) <= 0 &&
     state.order.details?.exchange === undefined &&
-    bookEventsOf(state).length === 0
+    !state.events?.some(({ kind }) => kind === "book-copied" || kind === "payout-recorded")
   )
     return {};
   const { states, book } = await readPurchase(reads, state.order.number, state);
   const unpaid = unpaidByOrder(states, balanceOf(book));
   const earlier = [...unpaid].findLast(([number]) => number <= state.order.number);
   if (earlier !== undefined) return earlier[1] === "unknown" ? { unpaidUnknown: true } : { unpaid: true };
-  // The provider has received less than was recorded, or has refunded too much.
-  return book.debtMinor > 0 && unpaid.size === 0 ? { unpaidUnknown: true } : {};
+  // The provider has received less than was recorded, or has refunded too much, or may have.
+  const mayLack = book.debtMinor > 0 || (book.debtMinor === 0 && book.stop === "unchecked");
+  return mayLack && unpaid.size === 0 ? { unpaidUnknown: true } : {};
 }
