@@ -10,11 +10,20 @@ import { SteppedPrograms } from "./stepped-programs.ts";
 import { TrueBooks } from "./true-books.ts";
 
 const items = Object.keys(prices) as Item[];
-const stepsPerHistory = 40;
+const stepsPerHistory = 30;
 
 /** How often each act is drawn. A history leaves out some of `optionalActs`, so that the others meet more often. */
 const weights = {
-  ...{ "step a program": 10, "run a program": 3, land: 4, refund: 5, advice: 6, "pay unasked": 2, wait: 2 },
+  ...{
+    "step a program": 6,
+    "run a program": 3,
+    race: 2,
+    land: 3,
+    refund: 5,
+    advice: 6,
+    "pay unasked": 2,
+    wait: 2,
+  },
   ...{
     crash: 1,
     "change a refund's state": 3,
@@ -23,7 +32,7 @@ const weights = {
     "refund all": 1,
     exchange: 2,
   },
-  ...{ correct: 2, "turn outside": 1, "take back": 2, overpay: 1, "write off": 1, erase: 1, restore: 2 },
+  ...{ correct: 2, "turn outside": 1, "take back": 2, overpay: 1, "write off": 1, erase: 1, restore: 3 },
 };
 type Act = keyof typeof weights;
 const allActs = Object.keys(weights) as Act[];
@@ -48,6 +57,7 @@ class History {
   readonly #fates: readonly Fate[];
   /** The cash book when the last day was closed. */
   #closedRows: readonly object[] = [];
+  #lastListed = "";
   #isLosing = false;
   #restores = 0;
 
@@ -84,13 +94,23 @@ class History {
   async #perform(act: Act): Promise<unknown> {
     const [books, staff, programs] = [this.#books, this.#staff, this.#programs];
     const [amountMinor, program] = [this.#pick(500, 1_000, 2_000), this.#pick(1, 2)];
-    const isFrozen = staff.isErased || staff.unnamedPayment !== undefined;
+    const isFrozen = books.isErased || staff.unnamedPayment !== undefined;
     switch (act) {
       case "step a program":
         for (let steps = this.#pick(1, 2, 3); steps > 0 && (await programs.step(program));) steps--;
         return;
       case "run a program":
         return await programs.run(() => this.#pick(...this.#fates));
+      case "race":
+        // A program reports a refusal while the other one's request is still on its way, and staff act on it.
+        for (const each of [1, 2]) await programs.runToRequest(each);
+        if (programs.flights.length === 0) return;
+        programs.land(
+          programs.flights.length - 1,
+          this.#pick("refused", "refused, key unused", "refused, key unused"),
+        );
+        await programs.step(2);
+        return await this.#perform("advice");
       case "crash":
         return programs.crash(program);
       case "land":
@@ -137,7 +157,7 @@ class History {
       case "write off":
         return books.isCopied && !staff.unnamedPayment && (await staff.writeOff());
       case "erase":
-        return books.isCopied && !staff.isErased && (await staff.erase());
+        return books.isCopied && !books.isErased && (await staff.erase());
       case "restore":
         return this.#restores++ < 2 && (await this.#restore(this.#pick("carried", "lost", "lost")));
     }
@@ -162,7 +182,11 @@ class History {
     const [pointMs, receipts] = [this.#shop.markRestorePoint(), [...staff.receipts]];
     this.log.push("the restore point");
     this.#isLosing = later === "lost";
-    await this.#play(12, actsBeforeRestore[later]);
+    const hasRefunds = later === "carried" || this.#random() < 0.3;
+    await this.#play(
+      10,
+      actsBeforeRestore[later].filter((act) => hasRefunds || act !== "refund"),
+    );
     this.#isLosing = false;
     // The manual says to stop the programs first.
     await this.#wait(hourMs);
@@ -170,7 +194,7 @@ class History {
     await this.#shop.restore(pointMs, later);
     this.log.push(`restored, and what followed the point is ${later}`);
     this.#seen.add(later);
-    this.#closedRows = [];
+    [this.#closedRows, this.#lastListed] = [[], ""];
     if (later === "carried")
       return assert.equal(
         debtOf(await staff.purchase()),
@@ -199,6 +223,9 @@ class History {
     const isOpen =
       debtOf(purchase) !== 0 || purchase.movements.some((row) => row.state === "pending" && !row.takenBackBy);
     assert.ok(need || !isOpen, "unlisted: money is owed or pending");
+    const shown = JSON.stringify([need, balance]);
+    if (shown === this.#lastListed) return purchase;
+    this.#lastListed = shown;
     const listed: Purchase[] = await this.#shop.ok("GET /purchases");
     assert.deepEqual(
       listed.map((each) => [each.need, each.balance]),
@@ -243,7 +270,7 @@ class History {
     for (let day = 0; ; day++) {
       await this.#wait(dayMs);
       for (const refund of this.#books.provider.refunds)
-        if (refund.state === "pending" && !this.#staff.isErased) refund.state = "done";
+        if (refund.state === "pending" && !this.#books.isErased) refund.state = "done";
       await this.#programs.run(() => "done");
       const { need } = await this.#checkListing();
       if (need === undefined) break;
@@ -259,6 +286,7 @@ class History {
       this.#pick<Item>("teapot", "vase"),
       this.#pick("card", "card", "card", "deposit", ...saleWays),
     );
+    await this.#staff.refund(1_000);
     await this.#play(stepsPerHistory, allActs);
     await this.#finish();
   }

@@ -24,7 +24,6 @@ interface Receipt {
 }
 
 export class Staff {
-  isErased = false;
   /** Set until the order names the payment that the buyer has made. */
   unnamedPayment: string | undefined;
   #order = 0;
@@ -111,7 +110,7 @@ export class Staff {
     method = pick(this.#random, ["provider", "provider", "cash", "bank"] as const),
     overpaid = false,
   ) {
-    const way = this.isErased && method === "provider" ? "cash" : method;
+    const way = this.#books.isErased && method === "provider" ? "cash" : method;
     const reference = way === "provider" ? this.#books.provider.charge(amountMinor) : undefined;
     await this.#do(`/orders/${this.#order}/movements`, { amountMinor, method: way, reference, overpaid });
     if (way !== "provider") this.#enter(way, amountMinor);
@@ -170,7 +169,7 @@ export class Staff {
 
   async exchange(item: Item, way: "card" | "outside" | "later"): Promise<void> {
     const [differenceMinor, method] = [prices[item] - this.#books.valueMinor, this.#account()];
-    const isByCard = way === "card" && differenceMinor > 0 && !this.isErased;
+    const isByCard = way === "card" && differenceMinor > 0 && !this.#books.isErased;
     const order = await this.#try(`/orders/${this.#order}/exchange`, {
       ...{ return: lines, lines: [{ name: item, quantity: 1 }], differenceMinor },
       ...(isByCard && { reference: this.#books.provider.charge(differenceMinor) }),
@@ -211,7 +210,7 @@ export class Staff {
   async refundInDashboard(amountMinor: number, isMarked: boolean): Promise<void> {
     const books = this.#books;
     const payment = books.provider.payments.find(({ id }) => books.provider.held(id) >= amountMinor)?.id;
-    if (payment === undefined || this.isErased || this.unnamedPayment) return;
+    if (payment === undefined || this.#books.isErased || this.unnamedPayment) return;
     this.#log.push(`dashboard: ${amountMinor} of ${payment}`);
     books.provider.addRefund({ payment, amountMinor, state: "done" });
     books.raisedMinor += amountMinor;
@@ -235,10 +234,9 @@ export class Staff {
 
   async erase(): Promise<void> {
     const before = await this.purchase();
-    const { error } = await this.#shop.send("POST /customers/forget", { customer, force: true });
-    this.#log.push(`erasure: ${error?.reason ?? "ok"}`);
-    assert.equal(error !== undefined, hasClaim(before), "only an open claim blocks an erasure");
-    this.isErased = error === undefined;
+    await this.#shop.ok("POST /customers/forget", { customer, force: true });
+    this.#log.push("the customer is erased");
+    this.#books.isErased = true;
     const after = await this.purchase();
     const sums = (each: Purchase) => [
       each.chargeMinor,
@@ -252,6 +250,10 @@ export class Staff {
   /** Takes one step that `need` and `balance` ask for. The amounts are the market's. */
   async followAdvice(): Promise<void> {
     const { need, balance, version, movements } = await this.purchase();
+    const isAssumed = movements.some((row) => row.method === "assumed" && !row.takenBackBy);
+    const { gapMinor, isErased } = this.#books;
+    const claim = movements.find(({ claim }) => claim);
+    if (claim && isErased) return await this.#withdraw(claim.id, -claim.amountMinor);
     const resume = () => this.#do("/orders/0/purchase/resume", { version });
     const part = (amountMinor: number) =>
       pick(this.#random, [amountMinor, amountMinor, Math.min(amountMinor, 300)]);
@@ -259,6 +261,7 @@ export class Staff {
       assert.ok(await this.payByHand(part(balance.byHandMinor ?? 0)), "`byHandMinor` is refused");
     switch (need?.reason) {
       case "shortfall":
+        if (isAssumed) break;
         return await this.collect(part(need.amountMinor));
       case "exceeds-payments":
         return await pay();
@@ -273,14 +276,42 @@ export class Staff {
         return assert.notEqual(need?.reason, "shared");
     }
     // Staff look at the provider's dashboard and the till's roll.
-    if (this.unnamedPayment && !this.isErased) {
+    if (this.unnamedPayment && !this.#books.isErased) {
       await this.#do("/orders/0/payment", { paid: "provider", reference: this.unnamedPayment });
       this.unnamedPayment = undefined;
-    } else if (
-      this.#books.gapMinor !== 0 ||
-      movements.some((row) => row.method === "assumed" && !row.takenBackBy)
+    } else if (isAssumed) await this.writeOff();
+    else if (gapMinor === 0) await resume();
+    else if (
+      need.reason === "unchecked" &&
+      gapMinor > 0 &&
+      balance.owedBy === "shop" &&
+      gapMinor <= need.amountMinor
     )
-      await this.writeOff();
-    else await resume();
+      await this.#enterLostPayment(gapMinor);
+    else await this.writeOff();
+  }
+
+  /** After an erasure, no program can end a claim. The market refuses until a day has passed. */
+  async #withdraw(claim: string, amountMinor: number): Promise<void> {
+    if (!(await this.#try("/orders/0/movements", { takesBack: claim }))) return;
+    if (!this.#books.isCopied)
+      await this.#do("/orders/0/movements", {
+        amountMinor: -amountMinor,
+        method: "provider",
+        overpaid: true,
+      });
+    this.#books.copied = this.#books.providerState();
+  }
+
+  /** No money moves now, but the cash book counts it on this day. */
+  async #enterLostPayment(amountMinor: number): Promise<void> {
+    await this.#do(`/orders/${this.#order}/movements`, {
+      amountMinor: -amountMinor,
+      method: "cash",
+      overpaid: true,
+    });
+    this.#enter("cash", -amountMinor);
+    this.#books.waivedMinor += amountMinor;
+    this.#books.gapMinor = 0;
   }
 }

@@ -45,6 +45,13 @@ export class SteppedPrograms {
     while (await this.step(0)) if (this.flights.length > earlier) this.land(earlier, fate());
   }
 
+  /** Runs a program until it has sent a request to the provider, or has ended. */
+  async runToRequest(program: number): Promise<void> {
+    this.crash(program);
+    const earlier = this.flights.length;
+    while (this.flights.length === earlier && (await this.step(program)));
+  }
+
   land(index: number, fate: Fate): void {
     const [books, [flight]] = [this.#books, this.flights.splice(index, 1)];
     assert.ok(flight);
@@ -87,7 +94,7 @@ export class SteppedPrograms {
       purchase: async () => ({ kind: "found", purchase: await shop.ok("GET /orders/0/purchase") }),
       async copy(body) {
         const result = await post("copy", body);
-        if (result.kind === "copied" && round.isComplete) books.copied = round.state;
+        if (result.kind === "copied" && round.isComplete && !books.isErased) books.copied = round.state;
         return result;
       },
       refusal: (body) => post("refusal", body),

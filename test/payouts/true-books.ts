@@ -12,6 +12,7 @@ export class TrueBooks {
   /** The till's roll and the bank statement. An entry is `isLost` if a restore has lost the market's record of it. */
   readonly entries: { atMs: number; account: Account; amountMinor: number; isLost?: true }[] = [];
   valueMinor = 0;
+  isErased = false;
   /** The debts that staff have given up, or evened out without recording it. */
   waivedMinor = 0;
   /** How much higher the true debt is than a market can know, because records were lost. */

@@ -82,9 +82,9 @@ const paymentMutants: MutantTable = {
   },
   "movement-beyond-the-debt": {
     rule: "no more money moves than is owed",
-    file: "features/orders/movements.ts",
-    from: "Math.abs(amountMinor) > availableMinor",
-    to: "false",
+    file: "features/orders/money/staff-commands.ts",
+    from: "overpaid || amountMinor <= dueMinor",
+    to: "true",
   },
   "refund-a-cent-too-large": {
     rule: "a refund without goods never exceeds the payment",

@@ -73,3 +73,37 @@ export const mutants: MutantTable = {
     without: assertionDisablingEdits.writeSet,
   },
 };
+
+/** The simulator has no payment provider, so the histories of test/payouts must detect these. */
+export const payoutMutants: MutantTable = {
+  "key-for-each-attempt": {
+    rule: "all attempts of a claim have one idempotency key",
+    file: "features/orders/money/program-commands.ts",
+    from: "payment, firstPayment, keyCount }",
+    to: "payment, firstPayment, keyCount: keyCount + 100 * (attempt - 1) }",
+  },
+  "first-refusal-fails-the-claim": {
+    rule: "a claim stays open while another attempt may still be paid",
+    file: "features/orders/money/program-commands.ts",
+    from: "claim.refusedAttempts.length + 1 === claim.attempts",
+    to: "true",
+  },
+  "late-failure-unseen": {
+    rule: "a refund that fails after it was done is owed again",
+    file: "features/orders/money/copy-provider.ts",
+    from: "known?.state === state",
+    to: 'known?.state === state || known?.state === "done"',
+  },
+  "restore-leaves-no-doubt": {
+    rule: "a person checks what the shop owed at the point of a restore",
+    file: "market/money/book.ts",
+    from: 'doubts.has("restore")',
+    to: "false",
+  },
+  "pending-refund-unlisted": {
+    rule: "a purchase is listed while a refund is pending",
+    file: "market/money/balance.ts",
+    from: "pendingMinor === undefined ?",
+    to: "true ?",
+  },
+};
