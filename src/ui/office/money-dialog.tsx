@@ -58,7 +58,8 @@ export type Proposal = Readonly<{
   reference?: string | undefined;
 }>;
 
-export function MovementFields({ proposal }: { readonly proposal: Proposal }): JSX.Element {
+export function MovementFields(props: Readonly<{ proposal: Proposal; isUnchecked?: boolean }>): JSX.Element {
+  const { proposal, isUnchecked } = props;
   const { decimals } = useOffice().caller;
   const { direction = proposal.direction, method = proposal.method } = useFormValues();
   const isCardRefund = direction === "out" && method === "provider";
@@ -90,6 +91,9 @@ export function MovementFields({ proposal }: { readonly proposal: Proposal }): J
       <MovementReferenceField method={method} value={proposal.reference} />
       {(direction === "in" || isCardRefund) && (
         <Field label="This is more than was owed" name="overpaid" type="checkbox" />
+      )}
+      {isUnchecked && direction === "out" && !isCardRefund && (
+        <Field label="The buyer already has this money" name="overpaid" type="checkbox" />
       )}
     </>
   );
@@ -139,7 +143,7 @@ export function MoneyDialog(props: PurchaseProps & { readonly isCardRefund?: boo
     const movement = newMovementFromForm(values, caller.decimals);
     const { amountMinor, method } = movement;
     // Staff pay last, because until the debt is recorded as paid, a colleague or a program may pay it too.
-    const isToPay = amountMinor < 0 && (method === "cash" || method === "bank");
+    const isToPay = amountMinor < 0 && !movement.overpaid && (method === "cash" || method === "bank");
     const message = `It is recorded.${isToPay ? ` Now pay ${money(-amountMinor)} ${methodLabels[method]}.` : ""}`;
     return reviewMoney(office, order.number, "movements", { ...movement, ...common }, message, [
       movementRow(movement),
@@ -156,6 +160,7 @@ export function MoneyDialog(props: PurchaseProps & { readonly isCardRefund?: boo
         <PaidFields />
       ) : (
         <MovementFields
+          isUnchecked={purchase.balance.stop === "unchecked"}
           proposal={isCardRefund ? { direction: "out", method: "provider" } : proposalFor(purchase.balance)}
         />
       )}

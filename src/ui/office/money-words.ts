@@ -37,7 +37,7 @@ export function balanceSentence(balance: Purchase["balance"] | undefined, money:
     debts[owedBy],
     !stop && byProviderMinor && `${money(byProviderMinor)} goes back through your provider.`,
     pendingMinor && `A refund of ${money(pendingMinor)} is under way.`,
-    stop === "shared" && "Another order names the same payment.",
+    stop === "shared" && "Another order names the same payment, or a checkout has refused it.",
     unverified && "This is unverified, so pay nothing yet.",
   ]
     .filter(Boolean)
@@ -61,7 +61,7 @@ const refundAdvice: Readonly<Record<"program" | "staff" | "unset", Advice>> = {
 
 /** What staff are to do about the purchase's need, if it has one, and the buttons for that. */
 export function adviceFor(purchase: Purchase, money: Money): Advice | undefined {
-  const { need, balance, cardRefunds = "unset", references } = purchase;
+  const { need, balance, cardRefunds = "unset", references, sharedWith } = purchase;
   const assumed = assumedPayment(purchase);
   const advice: Readonly<Record<Reason, Advice>> = {
     shortfall: ["Record the money once you have it.", "record", "settle"],
@@ -97,10 +97,15 @@ export function adviceFor(purchase: Purchase, money: Money): Advice | undefined 
           "looked",
           "settle",
         ],
-    shared: ["Take the payment back on the order to which it does not belong.", "settle"],
+    shared: [
+      sharedWith.length > 0
+        ? "Take the payment back on the order to which it does not belong."
+        : "Your website refunds a payment that its checkout has refused, so take that entry back.",
+      "settle",
+    ],
     unchecked: [
-      "A restore, a replaced payment or an upgrade has left a doubt, so compare the list of money with your provider, the till and the bank. Mark what your provider has refunded, and settle by hand if you have already paid the buyer yourself.",
-      "mark-refunded",
+      "A restore, a replaced payment or an upgrade has left a doubt, so compare the list of money with your provider, the till and the bank, and record what it lacks.",
+      "record",
       "looked",
       "settle",
     ],

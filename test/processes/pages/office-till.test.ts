@@ -221,7 +221,7 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
       page.waitForEvent("download"),
       page.getByText("Export unsettled").click(),
     ]);
-    assert.match(readFileSync(await file.path(), "utf8"), /^(?=.*fay).*50\.00/m);
+    assert.match(readFileSync(await file.path(), "utf8"), /,fay,shortfall,buyer,50,/);
   });
 
   await t.test("money from the till pays what the card cannot, once, and only while it is owed", async () => {
@@ -291,6 +291,19 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
       await box.waitFor({ state: "detached" });
     },
   );
+
+  await t.test("after a payment with refunds is replaced, staff add what the buyer already has", async () => {
+    const order = `orders/${(await api("POST", "orders", { name: "Bowl", quantity: 1, reference: "pi_typo" })).number}`;
+    await api("POST", `${order}/refunds`, { refundMinor: 800 });
+    await api("POST", `${order}/movements`, { amountMinor: -300, method: "provider" });
+    await takeBack(order, "Received through", { ...replaces, "Payment's id": "pi_right" });
+    await save("Take back", "You owe the buyer €5.00. This is unverified");
+    await open(order, "Record money", { Method: "in cash", Amount: "5" });
+    await refused();
+    await fill({ "The buyer already has this money": "tick" });
+    await save("Record money", "Nothing is owed.");
+    await told("It is recorded. Afterwards: Nothing is owed.");
+  });
 
   await t.test("an item's sale cannot end before it begins, even over two edits", async () => {
     const { id } = await api("PATCH", "items/Bowl", { availableFrom: "2999-01-02T00:00:00Z" });

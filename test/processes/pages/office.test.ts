@@ -227,7 +227,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
     await click("Cancel the order");
     await click("Review", dialog);
     await click("Cancel the order", dialog);
-    await told("if it was paid, €139.00 in all is to be refunded");
+    await told("You owe the buyer €139.00. This is unverified");
     await row(/^Cancelled Refund of €139\.00/).waitFor();
     await click("Erase the customer");
     await click("Erase for good", dialog);
