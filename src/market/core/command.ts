@@ -81,6 +81,11 @@ interface CommandBehaviour<C, Replies, Refusals, Changes> {
     transaction: Transaction,
     command: C,
   ): NoInfer<[Replies] extends [never] ? void : WithoutPosition<ValueOf<Replies>> | ValueOf<Refusals>>;
+  /**
+   * Returns the command that an earlier release made of the same request, if any. Its retry hash is used, so that a retry
+   * across an upgrade gets the stored reply.
+   */
+  retriedAs?(command: C): AnyCommand | undefined;
   /** Describes the command in one line, for the output of `bazaar log show`. */
   describe(command: C): string;
 }

@@ -267,7 +267,7 @@ export function assembleSchema(features: readonly Feature[], policies: AnyPolicy
     kindOf: ({ kind }) => commandNamed(kind),
     bodyHash(command) {
       scratch.reset();
-      body.write(scratch, command);
+      body.write(scratch, commandNamed(command.kind).retriedAs?.(command) ?? command);
       // Include the sender in the hash, but leave out the API key, so that a retry may use a different key.
       if ((command.by?.buyer ?? command.by?.note ?? command.by?.movement) !== undefined) {
         const { key: _, ...others } = command.by as Actor;

@@ -62,6 +62,10 @@ function withoutEmptyTexts(event: OrderEvent): object {
   return isEmpty && event.kind !== "order-refunded" ? { ...event, texts: undefined } : event;
 }
 
+/** A restore does not repeat that staff have looked at a stopped purchase. */
+const isMoreThanLook = (event: OrderEvent): boolean =>
+  event.kind !== "book-changed" || Object.keys(event.book).some((name) => name !== "resumed");
+
 /**
  * Returns the first three orders with their histories, for comparing two markets. It omits log positions and metadata
  * edits, which a restore does not reproduce. The copy of an erased refund stores the text that the original only shows.
@@ -70,11 +74,11 @@ async function orderHistories({ store }: ReplayedMarket): Promise<unknown> {
   const states = await store.ordersNumbered([0, 1, 2].map(orderNumber));
   const shown = states.map((state) => ({
     ...state,
-    events: state?.events?.filter(isCarried).map(withoutEmptyTexts) ?? [],
+    events: state?.events?.filter(isCarried).filter(isMoreThanLook).map(withoutEmptyTexts) ?? [],
   }));
   return JSON.parse(
     JSON.stringify(shown, (key, value) =>
-      key === "position" || value === erasedReference ? undefined : value,
+      key === "position" || key === "resumed" || value === erasedReference ? undefined : value,
     ),
   );
 }
@@ -93,6 +97,21 @@ const oneOfEachKind = [
   { kind: "settle-by-hand", purchase: [] },
   { kind: "move-money", amountMinor: -1, purchase: [], sharers: [], blockedPayments: [] },
 ].map((fields) => ({ ...fields, id: idempotencyKeyId(0), order: 0 }) as unknown as Command);
+
+const context = { orders: [0], isShared: false };
+const eachOfTheBook = [
+  { kind: "state-payment", paid: "provider", reference: "pi-1" },
+  { kind: "refund", refundMinor: 2 },
+  {
+    kind: "copy-provider",
+    purchaseVersion: 7,
+    payments: [{ id: "pi-1", receivedMinor: 1, refunds: [{ id: "re-1", amountMinor: 1, state: "pending" }] }],
+  },
+  { kind: "record-movement", amountMinor: 1, method: "provider", reference: "pi-2", overpaid: true },
+  { kind: "record-movement", amountMinor: 1, method: "cash", takesBack: "m9.0", overpaid: true },
+  { kind: "resume-purchase" },
+  { kind: "write-off-debt" },
+].map((fields) => ({ context, ...fields, id: idempotencyKeyId(0), order: 0 }) as unknown as Command);
 
 const ownerlessErasure: Command = {
   kind: "forget-customer",
@@ -133,6 +152,8 @@ test("restoring to an earlier time keeps the shipments, refunds and returns that
     numRuns: byDepth(40, 100, 3_000),
     examples: [
       [[], oneOfEachKind],
+      [[], eachOfTheBook],
+      [[], [...eachOfTheBook, ownerlessErasure]],
       [[], [...oneOfEachKind, ownerlessErasure]],
     ],
   });

@@ -83,15 +83,20 @@ export function openPurchaseFinder(
     );
   }
 
+  const addSharer = (digest: number, number: number) =>
+    sharers.getOrInsertComputed(digest, () => new Set()).add(number);
+
   const scanPayments = sharedPaymentFinder(database, read, ofPayment, isRefused, {
     onShared(digest, naming, first) {
-      sharers.getOrInsertComputed(digest, () => new Set()).add(naming);
+      addSharer(digest, naming);
       sharing.add(first);
       add(first);
     },
     onNamed(digest) {
       const number = dropped.get(digest);
-      if (number !== undefined) addPurchase(number);
+      if (number === undefined) return;
+      addSharer(digest, number);
+      addPurchase(number);
       dropped.delete(digest);
     },
   });

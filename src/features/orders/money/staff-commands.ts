@@ -204,6 +204,10 @@ const recordMovement = command({
   kind: "record-movement",
   code: 80,
   body: movementFields,
+  retriedAs: (request) =>
+    request.takesBack || request.overpaid || request.method === "provider"
+      ? undefined
+      : { ...request, kind: "move-money" },
   problem({ amountMinor, method, reference, takesBack }) {
     if (amountMinor === 0 ? takesBack === undefined : method === undefined) return "a movement is incomplete";
     const isNamedRightly =
@@ -301,6 +305,7 @@ const statePayment = command({
   kind: "state-payment",
   code: 81,
   body: statementFields,
+  retriedAs: (request) => ({ ...request, kind: "set-payment" }),
   problem: ({ paid, reference, amountMinor }) =>
     (reference === undefined ? amountMinor === undefined || paid === "elsewhere" : paid === "provider")
       ? undefined
@@ -324,6 +329,7 @@ const writeOffDebt = command({
   kind: "write-off-debt",
   code: 82,
   body: staffFields,
+  retriedAs: (request) => ({ ...request, kind: "settle-by-hand" }),
   decide: (transaction, request) =>
     withBook(transaction, request, (purchase, book) => {
       const draft = draftAfterLook(transaction, purchase, book);
