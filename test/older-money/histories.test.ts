@@ -43,7 +43,7 @@ async function payOutAfterUpgrade(world: World, client: BazaarClient, drawn: Dra
   const [{ provider }, history] = [drawn, present(drawn.histories[index], "a history")];
   const dueMinor = (): number => history.dueMinor(...present(drawn.recordedMoney[index], "its money"));
   const path = `/orders/${history.first}/purchase`;
-  const read = async () => (await (await fetch(world.url + path)).json()).data;
+  const read = async () => JSON.parse(await (await fetch(world.url + path)).text()).data;
   const payOut = async (): Promise<string> => {
     const before = provider.refunds.length;
     const { outcome } = await client.payOut(history.first, provider.adapter()).catch((error) => {

@@ -69,8 +69,9 @@ interface ReleasedPage {
   readonly next?: string;
 }
 
-/** The recorded reads still show what the requests to these removed routes did. */
+/** The recorded reads still show what the requests with these removed routes and fields did. */
 const removedRoute = /^\/orders\/\d+\/(refunds\/reverse|purchase\/outcome)$/;
+const removedBodyFields = ["correction", "formerMethod"];
 
 function readCalls(format: ReleasedFormat): readonly RecordedCall[] {
   const path = releasedFile(format, "expected.json");
@@ -78,7 +79,8 @@ function readCalls(format: ReleasedFormat): readonly RecordedCall[] {
   return Object.values(withoutRemovedFields<object>(JSON.parse(bytes.toString())))
     .filter(Array.isArray)
     .flat()
-    .filter((recorded) => !removedRoute.test(recorded.path) && !hasRemovedFilter(recorded.path));
+    .filter((recorded) => !removedRoute.test(recorded.path) && !hasRemovedFilter(recorded.path))
+    .filter(({ body }) => !removedBodyFields.some((field) => field in Object(body)));
 }
 
 /** Reduces `given` to the shape of `expected`, because later versions may add fields and reword messages. */

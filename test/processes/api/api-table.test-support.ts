@@ -363,12 +363,6 @@ export function buildApiTestTable(definition: MarketDefinition, isStandalone = f
     ofMissingOrder("POST", "/purchase/resume", { version: 1 }),
     ofMissingOrder("POST", "/purchase/copy", { version: 1, payments: [] }),
     ofMissingOrder("POST", "/purchase/refusal", { claim: "m1.0", attempt: 1 }),
-    rowBuilderFor("POST /orders/{number}/purchase/outcome")(
-      "an outcome from a payout program of 2.0",
-      "/orders/0/purchase/outcome",
-      expectRefusal(403, "forbidden"),
-      { body: { version: 1, outcome: "settled", amountMinor: 0 } },
-    ),
     ofMissingOrder("POST", "/fulfillments", {}),
     ofMissingOrder("POST", "/fulfillments/cancel", { id: 1 }),
     ofMissingOrder("POST", "/fulfillments/tracking", { id: 1, tracking: null }),

@@ -38,7 +38,10 @@ test("an erased customer is gone from every replica, even one that was down duri
   for (const flags of [[], ["--if-settled"]]) {
     const { code, stderr } = await market.run("forget-customer", "cy", ...flags);
     assert.equal(code, 1);
-    assert.match(stderr, /#1200: no-payment, up to 7.*Not yet shipped: #1200\..*unpaid: #1200\..*--force/s);
+    assert.match(
+      stderr,
+      /#1200: no-payment, you owe the buyer 7 .*Not yet shipped: #1200\..*unpaid: #1200\..*--force/s,
+    );
   }
   assert.match((await call(`${market.url}/orders/1200`)).body, /"customer":"cy"/);
   assert.match(
@@ -73,7 +76,8 @@ test("an erased customer is gone from every replica, even one that was down duri
   await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "buy", customer: "ed" } });
   await call(`${market.url}/orders/1202/payment`, { body: { paid: "unpaid" } });
   writeFileSync(`${market.replicaDirectory("order-1")}/orders.sqlite.set-aside-1`, "ed");
-  const debtor = await market.run("forget-customer", "ed", "--if-settled");
+  assert.equal((await market.run("forget-customer", "ed")).code, 1);
+  const debtor = await market.run("forget-customer", "ed", "--force");
   assert.match(debtor.stderr, /#1202: shortfall, the buyer owes \d+/);
   for (const text of [debtor.stderr, (await market.run("doctor")).stdout])
     assert.match(text, /KiB: rm -r \S+order-1\/orders\.sqlite\.set-aside-1/);

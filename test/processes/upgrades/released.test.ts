@@ -173,7 +173,8 @@ async function testReleasedDataDirectory(t: TestContext, release: Release): Prom
         ...surface.client.methods.filter((name: string) => !(name in example)),
       ];
       example.close();
-      assert.deepEqual(missing, []);
+      // The changelog has removed this route.
+      assert.deepEqual(missing, ["POST /orders/{number}/purchase/outcome"]);
     },
   );
 }
