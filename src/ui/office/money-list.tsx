@@ -21,8 +21,14 @@ import { reviewMoney } from "./review.tsx";
 
 type EntryProps = PurchaseProps & { readonly entry: Movement };
 
-function entryText({ amountMinor, method, takesBack }: Movement): string {
+function entryText(
+  { amountMinor, method, takesBack, of, reference }: Movement,
+  { movements }: PurchaseProps["purchase"],
+): string {
   if (takesBack) return `Correction, ${methodLabels[method]}`;
+  // A refund has an id of its own.
+  if (reference && movements.some((payment) => payment.id === of && payment.reference === reference))
+    return "The provider has received another amount";
   if (method === "assumed") return "Assumed to be paid";
   return method === "written-off" ? "Settled by hand" : movementRow({ amountMinor, method })[0];
 }
@@ -50,7 +56,7 @@ function TakeBackDialog({ purchase, entry }: EntryProps): JSX.Element {
       ...(right ? [movementRow(right)] : []),
     ]);
   };
-  const title = `Take back: ${entryText(entry)}, ${office.money(entry.amountMinor)}`;
+  const title = `Take back: ${entryText(entry, purchase)}, ${office.money(entry.amountMinor)}`;
   return (
     <DialogButton label="Take back" title={title} review={review}>
       <p>This is for an entry that was a mistake. If money changes hands now, use “Record money”.</p>
@@ -74,7 +80,7 @@ export function MoneyList(props: PurchaseProps): JSX.Element {
   const { purchase } = props;
   const { money, may } = useOffice();
   const describe = (entry: Movement): ComponentChildren => [
-    entryText(entry),
+    entryText(entry, purchase),
     [entry.reference, entry.state !== "done" && entry.state, entry.takenBackBy && "taken back"].map(
       (detail) => detail && <small>{detail}</small>,
     ),

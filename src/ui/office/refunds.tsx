@@ -45,11 +45,20 @@ function CorrectionFields({
   row,
   hasLaterRefund,
 }: Readonly<{ row: RefundRow; hasLaterRefund: boolean }>): JSX.Element {
-  const { freed, paidBack } = useFormValues();
+  const { freed, paidBack, unmarks } = useFormValues();
   return (
     <>
       {row.paidElsewhere ? (
-        <Field label="The buyer did not get this money from you" name="unmarks" type="checkbox" />
+        <>
+          <Field label="The buyer did not get this money from you" name="unmarks" type="checkbox" />
+          {!unmarks && (
+            <Field
+              label="Paid back"
+              name="method"
+              options={[["", "as it was recorded"], ...Object.entries(handLabels)]}
+            />
+          )}
+        </>
       ) : (
         <PaidBackFields hasReference={false} />
       )}

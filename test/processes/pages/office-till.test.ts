@@ -278,6 +278,7 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
       assert.equal(await copy(), undefined);
       for (const remedy of ["I have looked", "Try again"]) {
         await open(order, remedy);
+        await page.getByText("The provider has received another amount").waitFor();
         await save(remedy, "You owe the buyer €20.00. €20.00 goes back through your provider.");
         const { amountMinor, key } = await copy();
         await reopenOffice(page, `/${order}`, secret);
@@ -303,6 +304,28 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
     await fill({ "The buyer already has this money": "tick" });
     await save("Record money", "Nothing is owed.");
     await told("It is recorded. Afterwards: Nothing is owed.");
+  });
+
+  await t.test("a refund's correction keeps its method, unless staff choose another", async () => {
+    const order = await invoice("Bowl", "joe");
+    await api("POST", `${order}/movements`, { amountMinor: 5_000, method: "bank" });
+    await api("POST", `${order}/refunds`, {
+      refundMinor: 800,
+      paidElsewhere: true,
+      movement: { method: "cash" },
+    });
+    for (const fields of [{ "Right amount": "7" }, { "Paid back": "by bank transfer" }]) {
+      await open(order, "Correct", fields);
+      await save("Correct", "Nothing is owed.");
+    }
+    assert.deepEqual(await movementsOf(order), [
+      "bank 5000",
+      "cash -800",
+      "cash 800",
+      "cash -700",
+      "cash 700",
+      "bank -700",
+    ]);
   });
 
   await t.test("an item's sale cannot end before it begins, even over two edits", async () => {
