@@ -3,7 +3,7 @@
  * debt is the charge less the movements that have not failed. docs/build/payouts.md explains the terms.
  */
 import { present } from "../../lib/assert.ts";
-import { type BookChange, type Stop, stops } from "../tables/book-change.ts";
+import { type BookChange, type MovementRow, type Stop, stops } from "../tables/book-change.ts";
 import { eventsOfKind } from "../tables/order-events.ts";
 import type { Mutable, OrderState } from "../tables/rows.ts";
 import { olderStepsOf } from "./legacy/older-movements.ts";
@@ -107,7 +107,10 @@ interface Ledger {
 function addMovement(ledger: Ledger, movement: Movement, newStop: Stop | undefined): void {
   const { entries, doubts } = ledger;
   const { id, takesBack = "", state, amountMinor, keyCount, at } = movement;
-  entries.set(id, { ...movement, under: stops.find((stop) => stop === newStop || doubts.has(stop)) });
+  const under = doubts.has("restore")
+    ? "unchecked"
+    : stops.find((stop) => stop === newStop || doubts.has(stop));
+  entries.set(id, { ...movement, under });
   if (state !== "failed") ledger.movedMinor += amountMinor;
   if (keyCount !== undefined)
     ledger.claim = { ...movement, attempts: 0, refusedAttempts: [], lastAttemptAt: at };
@@ -154,6 +157,9 @@ function reopensRestoredDebt(
     .some((undone) => undone.amountMinor < 0 && undone.position < restoredAt && restoredAt < position);
 }
 
+const isForgivenDebt = ({ method, amountMinor, takesBack, takenBackBy }: BookEntry): boolean =>
+  method === "written-off" && amountMinor > 0 && (takesBack ?? takenBackBy) === undefined;
+
 function stopOf(
   { doubts, claim, isWrittenOff }: Ledger,
   book: Omit<Book, "stop">,
@@ -167,7 +173,8 @@ function stopOf(
   const derived: Partial<Record<Stop, boolean | undefined>> = {
     shared: purchase.isShared && !isWrittenOff,
     // A claim that is no longer owed may or may not be paid, so nobody must collect that debt yet.
-    unchecked: doubts.has("restore") || isTooLarge || (claim !== undefined && debtMinor > 0),
+    unchecked:
+      isTooLarge || (claim ? debtMinor > 0 || doubts.has("restore") : debtMinor < 0 && doubts.has("restore")),
     "no-payment":
       (isAssumed || isErased) && (debtMinor < 0 || standing.some(({ state }) => state === "pending")),
   };
@@ -187,7 +194,11 @@ export function bookOf(purchase: Purchase): Book {
       applyStep(ledger, step);
       if (reopensRestoredDebt(ledger, step, purchase.restoredAt)) ledger.doubts.add("restore");
     }
-    if (ledger.chargeMinor < ledger.movedMinor) continue;
+    const isOwed = ledger.chargeMinor < ledger.movedMinor;
+    // Otherwise the shop would pay back money that it has given up, and never got.
+    if (isOwed && ledger.chargeMinor < chargeBeforeMinor && [...ledger.entries.values()].some(isForgivenDebt))
+      ledger.doubts.add("differs");
+    if (isOwed) continue;
     ledger.doubts.delete("failed");
     ledger.doubts.delete("overpaid");
     // A higher charge only hides the debt that the lost history may have paid.
@@ -231,5 +242,5 @@ export const heldByProvider = ({ standing }: Book, payment?: number): number =>
   );
 
 /** Whether the row is money that has gone back through the provider, or is on its way. */
-export const isProviderRefund = (row: Movement): boolean =>
+export const isProviderRefund = (row: MovementRow): boolean =>
   isAtProvider(row) && row.amountMinor < 0 && (row.of === undefined || row.of !== row.digest);

@@ -120,7 +120,7 @@ export const receivedOutside = (history: OrderHistory): number =>
   total(outsideMovementsOf(history).filter(({ refundId }) => refundId === undefined));
 
 /** The order's payments at the provider beside its own. A movement is taken back on the order that has it. */
-export function furtherPaymentsOf(history: OrderHistory): readonly MovementRow[] {
+function furtherPaymentsOf(history: OrderHistory): readonly MovementRow[] {
   const rows = bookEventsOf(history).flatMap(({ book }) => book.movements ?? []);
   return rows.filter(
     (row) => isPayment(row) && !row.isOwn && !rows.some(({ takesBack }) => takesBack === row.id),

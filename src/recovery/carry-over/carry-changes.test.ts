@@ -109,6 +109,7 @@ const eachOfTheBook = [
   },
   { kind: "record-movement", amountMinor: 1, method: "provider", reference: "pi-2", overpaid: true },
   { kind: "record-movement", amountMinor: 1, method: "cash", takesBack: "m9.0", overpaid: true },
+  { kind: "record-movement", amountMinor: -1, method: "provider", reference: "pi-1", overpaid: true },
   { kind: "resume-purchase" },
   { kind: "write-off-debt" },
 ].map((fields) => ({ context, ...fields, id: idempotencyKeyId(0), order: 0 }) as unknown as Command);

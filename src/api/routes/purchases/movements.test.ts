@@ -60,6 +60,19 @@ test("a statement replaces the order's payment, unless it could mean a further o
   );
 });
 
+test("a statement neither repeats nor replaces a deposit after the order was cancelled", async (t) => {
+  const { buy, move, ok, obstacle } = await moneyShop(t);
+  for (const [deposit, statement] of [
+    [cash(30), { paid: "elsewhere", amountMinor: 30 }],
+    [card(40, "pi_1"), { paid: "provider", reference: "pi_2", amountMinor: 60 }],
+  ] as const) {
+    const { number } = await buy({ paid: "unpaid" });
+    await move(deposit, number);
+    await ok(`POST /orders/${number}/cancel`);
+    assert.equal(await obstacle("payment", statement, number), "further-payment 0");
+  }
+});
+
 test("an assumed payment is in no cash book, and nothing is added until it is stated", async (t) => {
   const { buy, refund, move, balance, obstacle, resume, idAt, cashBook, lists } = await moneyShop(t);
   await buy();

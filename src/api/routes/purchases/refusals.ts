@@ -7,7 +7,7 @@ import type { ViewContext, Views } from "../../http/writes/change-context.ts";
 type MovementRefusal = Extract<Refusal, { readonly reason: "movement-refused" }>;
 
 const furtherPayment = [
-  "This order has a payment, and the buyer still owes {amount}, so this could be a further payment or a correction. Add the money as a new entry, or take the wrong entry back.",
+  "This order has a payment, but is not paid in full, so this could be a further payment or a correction. Add the money as a new entry, or take the wrong entry back.",
   'Send either to POST /orders/{number}/movements: a further payment with its "amountMinor", or a correction with "takesBack".',
 ] as const;
 

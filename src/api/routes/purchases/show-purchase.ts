@@ -1,7 +1,11 @@
-/** Shows a purchase, with its movements and the market's settings. */
-import { purchaseForApi } from "../../../features/orders/money/shown-purchase.ts";
+/** Shows a purchase, with its movements and the market's settings. Undefined fields are not serialized. */
+
 import type { CardRefunder } from "../../../features/orders/operation.ts";
-import { isPayment } from "../../../market/money/movements.ts";
+import { balanceOf, needOf, unpaidByOrder } from "../../../market/money/balance.ts";
+import { paymentDigestsOf } from "../../../market/money/book.ts";
+import { isPayment, shownPayment } from "../../../market/money/movements.ts";
+import { currentReference, paymentAmount, paymentWay } from "../../../market/money/order-payment.ts";
+import { numbersOf, parentOf, purchaseVersion } from "../../../market/money/purchase.ts";
 import type { TableReads } from "../../http/exports/table-reads.ts";
 import { readMethods } from "../orders/reading/read-methods.ts";
 import type { FoundPurchase } from "../orders/reading/read-purchase.ts";
@@ -9,6 +13,36 @@ import type { FoundPurchase } from "../orders/reading/read-purchase.ts";
 export interface PurchaseSettings {
   readonly currency: string;
   readonly cardRefunds?: CardRefunder | undefined;
+}
+
+function figuresOf({ states, missingOrders, book }: FoundPurchase) {
+  const balance = balanceOf(book);
+  const unpaidAmounts = unpaidByOrder(states, balance);
+  const payments = states.map((state) => {
+    const [unpaid, { paid, amountMinor }] = [unpaidAmounts.get(state.order.number), shownPayment(state)];
+    return {
+      order: state.order.number,
+      amountMinor: amountMinor ?? paymentAmount(state),
+      paid: paid ?? paymentWay(state, parentOf(states, state)) ?? ("unstated" as const),
+      reference: currentReference(state),
+      unpaidMinor: unpaid === "unknown" ? undefined : unpaid,
+      unpaidUnknown: unpaid === "unknown" || undefined,
+    };
+  });
+  const unreferenced = book.standing.filter(
+    (row) => row.method === "assumed" || (isPayment(row) && !book.references.has(row.digest)),
+  );
+  return {
+    orders: numbersOf(states),
+    references: paymentDigestsOf(book).flatMap((digest) => book.references.get(digest) ?? []),
+    unreferencedOrders: [...new Set(unreferenced.map(({ order }) => order))],
+    missingOrders,
+    version: purchaseVersion(states),
+    chargeMinor: book.chargeMinor,
+    balance,
+    need: needOf(balance),
+    payments,
+  };
 }
 
 export async function showPurchase(reads: TableReads, purchase: FoundPurchase, settings: PurchaseSettings) {
@@ -25,5 +59,5 @@ export async function showPurchase(reads: TableReads, purchase: FoundPurchase, s
       claim: id === book.claim?.id || undefined,
     };
   });
-  return { ...purchaseForApi(purchase, book), ...settings, sharedWith, movements };
+  return { ...figuresOf(purchase), ...settings, sharedWith, movements };
 }

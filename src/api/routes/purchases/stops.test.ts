@@ -195,6 +195,63 @@ test("a write-off ends a debt, a later refund is paid, and a change at the provi
   assert.equal((await purchase()).balance.owedBy, "nobody");
 });
 
+test("a buyer's debt that was written off is not paid back with a later refund", async (t) => {
+  const { buy, move, settle, refund, pays, idAt, balance } = await moneyShop(t, { p: 40 });
+  await buy({ paid: "unpaid" });
+  await move({ amountMinor: 40, method: "provider", reference: "p" });
+  await settle();
+  await refund(30);
+  await pays("differs 30", []);
+  await move({ takesBack: await idAt(-1) });
+  assert.partialDeepStrictEqual(await balance(), { owedBy: "buyer", amountMinor: 30 });
+});
+
+test("what was paid from the till is not booked again by a correction, and stays stopped when it is taken back", async (t) => {
+  const { buy, refund, pays, state, move, resume, obstacle, idAt } = await moneyShop(t, {
+    typo: 100,
+    p: 100,
+  });
+  await buy({ reference: "typo" });
+  await refund(20);
+  await pays("settled 0", [20]);
+  await state({ paid: "provider", reference: "p" });
+  await move({ ...cash(-20), overpaid: true });
+  await resume();
+  assert.equal(await obstacle("refunds/correct", { refundId: 1, paidElsewhere: true }), "exceeds-debt 0");
+  await move({ takesBack: await idAt(-1) });
+  await pays("unchecked 20", [20]);
+});
+
+test("a payment that the adapter adds is not refunded before it is known to be this purchase's alone", async (t) => {
+  const { buy, refund, pays, provider } = await moneyShop(t);
+  await buy({ paid: "unpaid" });
+  await buy({ reference: "p", customer: "bob" });
+  await refund(20);
+  await pays("shared 20", [], 0, {
+    ...provider,
+    payments: async () => [{ id: "p", receivedMinor: 100, refunds: [] }],
+  });
+});
+
+test("no sum of a book leaves the safe integers", async (t) => {
+  const { buy, obstacle, refused, purchase } = await moneyShop(t);
+  await buy({ reference: "p" });
+  const [amountMinor, { version }] = [Number.MAX_SAFE_INTEGER, await purchase()];
+  assert.equal(await obstacle("movements", { ...cash(amountMinor), overpaid: true }), "exceeds-debt 0");
+  const payments = [{ id: "p", receivedMinor: amountMinor, refunds: [] }];
+  await refused("too-many-changes", "POST /orders/0/purchase/copy", { version, payments });
+});
+
+test("erasing the customer of an exchange leaves no id of their payment's refunds", async (t) => {
+  const { buy, exchange, refund, pays, ok, purchase } = await moneyShop(t, { p: 18, bobs: 82 });
+  await buy({ name: "Cup", reference: "p" });
+  await exchange(0, "Vase", { customer: "bob", reference: "bobs" });
+  await refund(5, {}, 1);
+  await pays("settled 0", [5]);
+  await ok("POST /customers/forget", { customer: "bob" });
+  assert.doesNotMatch(JSON.stringify([await purchase(), await ok("GET /changes")]), /bob|re_0/);
+});
+
 test("after an erasure, staff compare with the provider, and then may pay by hand", async (t) => {
   const { buy, refund, ok, pays, resume, balance, lists } = await moneyShop(t, { p: 100 });
   await buy({ reference: "p" });

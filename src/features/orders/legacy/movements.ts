@@ -32,7 +32,7 @@ import { ifRevisionField } from "../if-revision.ts";
 import { recordImpliedPayment } from "../money/draft.ts";
 import type { movementRefused } from "../money/hand-back.ts";
 import { replyWithOrder } from "../money/purchase-command.ts";
-import { staffRefusals } from "../money/staff-commands.ts";
+import { staffRefusals } from "../money/staff-command.ts";
 import { foundOrders, loadOlderPurchase, olderCommandDefaults, purchaseBody } from "./payouts.ts";
 
 const movementBody = {

@@ -48,7 +48,8 @@ import { checkEventLimit, erasureFieldsFor } from "../amendments.ts";
 import { ifRevisionField } from "../if-revision.ts";
 import { correctHeirs, inheritedId, statementEvent } from "../money/draft.ts";
 import { loadPurchase, purchaseCommandDefaults, replyWithOrder } from "../money/purchase-command.ts";
-import { checkStatement, staffRefusals } from "../money/staff-commands.ts";
+import { staffRefusals } from "../money/staff-command.ts";
+import { checkStatement } from "../money/state-payment.ts";
 
 /** Maximum number of a program's outcomes per order. It allows several for each refund that an order can have. */
 const outcomesMax = 1_000;

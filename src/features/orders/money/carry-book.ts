@@ -7,9 +7,10 @@ import {
   paymentImplied,
 } from "../../../market/changes/event-changes.ts";
 import { command } from "../../../market/core/command.ts";
-import { bookOf } from "../../../market/money/book.ts";
+import { bookOf, isProviderRefund } from "../../../market/money/book.ts";
+import { isPayment } from "../../../market/money/movements.ts";
 import { numbersOf } from "../../../market/money/purchase.ts";
-import { type BookChange, bookChange } from "../../../market/tables/book-change.ts";
+import { type BookChange, bookChange, type MovementRow } from "../../../market/tables/book-change.ts";
 import { paymentWays, type RecordedEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { orderFields, personalText } from "../../../market/values/field-codecs.ts";
@@ -63,20 +64,20 @@ export function carryBook(
   const before = bookOf({ states, missingOrders: [] });
   const isKnown = (id: string): boolean => before.movements.some((row) => row.id === id);
   const stands = (id: string): boolean => before.standing.some((row) => row.id === id);
-  // Two copies of the market may each have recorded the same payment or refund of the provider.
-  const kept = movements.filter(({ takesBack, digest, of, isOwn }) =>
-    takesBack === undefined
-      ? digest === undefined ||
-        isOwn ||
-        !before.movements.some(
-          (row) =>
-            row.digest === digest &&
-            row.of === of &&
-            !row.takenBackBy &&
-            row.of !== digest &&
-            !movements.some((each) => each.takesBack === row.id),
-        )
-      : stands(takesBack),
+  // Two copies of the market may each have copied the same refund of the provider, or recorded the same further payment.
+  const isRepeated = (row: MovementRow): boolean =>
+    !row.isOwn &&
+    (isPayment(row) || (row.of !== undefined && isProviderRefund(row))) &&
+    row.digest !== undefined &&
+    before.movements.some(
+      ({ id, digest, of, takenBackBy }) =>
+        digest === row.digest &&
+        of === row.of &&
+        !takenBackBy &&
+        !movements.some(({ takesBack }) => takesBack === id),
+    );
+  const kept = movements.filter((row) =>
+    row.takesBack === undefined ? !isRepeated(row) : stands(row.takesBack),
   );
   const keptStates = changedStates.filter(({ id }) => isKnown(id) || kept.some((row) => row.id === id));
   const isExact = kept.length === movements.length && keptStates.length === changedStates.length;

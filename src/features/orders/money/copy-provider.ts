@@ -46,7 +46,11 @@ function copyRefund(draft: Draft, book: Book, of: number, refund: ProviderPaymen
   if (amountMinor === 0 || known?.state === state) return;
   if (state === "failed") stopWith(draft, "failed");
   if (known !== undefined) return changeState(draft, { id: known.id, state });
-  keepReference(draft, id);
+  // The event's texts are erased with the first order's customer, so it keeps no id that belongs to another's payment.
+  const payer = draft.purchase.states.find(({ order }) =>
+    book.standing.some((row) => row.digest === of && row.order === order.number),
+  );
+  if ((payer ?? draft.state).order.customer === draft.state.order.customer) keepReference(draft, id);
   const isClaimOpen = claim !== undefined && !draft.book.states?.some((each) => each.id === claim.id);
   if (isClaimOpen && key === claimKey(book.references.get(paymentDigestsOf(book)[0]), claim.keyCount)) {
     if (claim.of === of && claim.amountMinor === -amountMinor)

@@ -1,5 +1,6 @@
 /** Collects what one command adds to a book, shows the book that would result, and records it on one order. */
 import { paymentImplied } from "../../../market/changes/event-changes.ts";
+import { sum } from "../../../market/money/allocation/line-shares.ts";
 import { type Book, type BookEntry, bookOf, type Purchase } from "../../../market/money/book.ts";
 import { shownPayment } from "../../../market/money/movements.ts";
 import {
@@ -143,6 +144,15 @@ export function bookAfter(draft: Draft): Book {
       changed,
     ),
   });
+}
+
+/** Whether a sum of the book could exceed the safe integers. A write-off only repeats such a sum. */
+export function isTooLarge(draft: Draft): boolean {
+  const { movements, chargeMinor } = bookAfter(draft);
+  const sizes = movements.map(({ method, amountMinor }) =>
+    method === "written-off" ? 0 : Math.abs(amountMinor),
+  );
+  return !Number.isSafeInteger(2 * (chargeMinor + sum(sizes)));
 }
 
 export function recordDraft(draft: Draft): undefined {

@@ -2,13 +2,15 @@
 import type { Feature } from "../../../market/core/feature.ts";
 import { payoutSettings } from "../operation.ts";
 import { carryCommand } from "./carry-book.ts";
+import { resumePurchase, writeOffDebt } from "./end-stops.ts";
 import { programCommands } from "./program-commands.ts";
-import { staffCommands } from "./staff-commands.ts";
+import { recordMovement } from "./record-movement.ts";
+import { statePayment } from "./state-payment.ts";
 
 export const money = {
   name: "money",
   tables: [],
-  commands: [...staffCommands, ...programCommands, carryCommand],
+  commands: [recordMovement, statePayment, writeOffDebt, resumePurchase, ...programCommands, carryCommand],
   queries: [],
   settings: payoutSettings,
 } as const satisfies Feature;

@@ -8,7 +8,7 @@ import type { Transaction } from "../../../market/state/transaction.ts";
 import { loadPurchase, type PurchaseRequest, purchaseChanged } from "./purchase-command.ts";
 
 /** Only older commands give `exceeds-movements` and `unknown-balance`. */
-export const movementObstacles = [
+const movementObstacles = [
   ...([
     "exceeds-debt",
     "provider-refunds",
@@ -27,7 +27,11 @@ export const movementRefused = refusal("movement-refused", 77, {
 });
 
 export const refuse = (obstacle: (typeof movementObstacles)[number], availableMinor = 0) =>
-  ({ reason: "movement-refused", obstacle, availableMinor: Math.max(0, availableMinor) }) as const;
+  ({
+    reason: "movement-refused",
+    obstacle,
+    availableMinor: Math.min(Math.max(0, availableMinor), Number.MAX_SAFE_INTEGER),
+  }) as const;
 
 export const handBackRefusals = [movementRefused, purchaseChanged] as const;
 
@@ -49,6 +53,9 @@ export function checkHandBack(
   if (outMinor > receivedMinor) return refuse("exceeds-received", receivedMinor);
   if (replacedMinor <= 0) return undefined;
   if (balanceOf(book).unverified && book.stop !== "no-payment") return refuse("stopped");
-  const isPaid = replacedMinor > -book.debtMinor && book.standing.some(isProviderRefund);
-  return isPaid ? refuse("provider-refunds", -book.debtMinor) : undefined;
+  const paidOut = book.standing.filter(
+    ({ amountMinor, refundId }) => amountMinor < 0 && refundId === undefined,
+  );
+  if (replacedMinor <= -book.debtMinor || paidOut.length === 0) return undefined;
+  return refuse(paidOut.some(isProviderRefund) ? "provider-refunds" : "exceeds-debt", -book.debtMinor);
 }

@@ -10,13 +10,22 @@ import { optional, record, varint } from "../../../lib/codec.ts";
 import { bookCopied, paymentImplied } from "../../../market/changes/event-changes.ts";
 import { command } from "../../../market/core/command.ts";
 import { type Book, heldByProvider, type OpenClaim, paymentDigestsOf } from "../../../market/money/book.ts";
+import { isPayment } from "../../../market/money/movements.ts";
 import { referenceDigest } from "../../../market/money/order-payment.ts";
 import { reply } from "../../../market/state/reply.ts";
 import type { Transaction } from "../../../market/state/transaction.ts";
 import { movementId } from "../../../market/tables/book-change.ts";
 import { eventsOfKind } from "../../../market/tables/order-events.ts";
 import { copyProvider, type ProviderPayment, providerPayments } from "./copy-provider.ts";
-import { addMovement, bookAfter, changeState, type Draft, newDraft, recordDraft } from "./draft.ts";
+import {
+  addMovement,
+  bookAfter,
+  changeState,
+  type Draft,
+  isTooLarge,
+  newDraft,
+  recordDraft,
+} from "./draft.ts";
 import {
   type LoadedPurchase,
   purchaseCommandDefaults,
@@ -27,7 +36,7 @@ import {
 const hourMs = 3_600_000;
 
 /** Maximum number of a program's changes of one purchase. It allows several for each refund that an order can have. */
-export const copiesMax = 1_000;
+const copiesMax = 1_000;
 
 /** This attempt stands for all later ones, which are recorded only once an hour. So they cannot all be known as refused. */
 const manyAttempts = 3;
@@ -105,7 +114,10 @@ function decideCopy(draft: Draft, book: Book, payments: readonly ProviderPayment
   // A refund at the provider says nothing about what a lost history has paid from the till.
   if (book.stop === "unchecked" && Object.keys(draft.book).length > 0) draft.book.stop = "unchecked";
   const copied = bookAfter(draft);
-  if (copied.claim === undefined && copied.isReadable) makeClaim(draft, copied, payments);
+  if (isTooLarge(draft)) return { reason: "too-many-changes" } as const;
+  // Only the next round finds out whether another purchase names a payment that this one has just got.
+  const hasNewPayment = draft.book.movements?.some(isPayment);
+  if (copied.claim === undefined && copied.isReadable && !hasNewPayment) makeClaim(draft, copied, payments);
   const claim = nextAttempt(draft, bookAfter(draft));
   if (Object.keys(draft.book).length > 0 || !book.isReadable) recordDraft(draft);
   return { kind: "copied", ...(claim && { claim }) } as const;

@@ -330,7 +330,7 @@ export const orderOptionalFields = {
     stringEnum(...paymentWays),
   ),
   paidMinor: describe(
-    "The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`. It includes the order's further payments.",
+    "The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`. It includes further payments at the provider, and with `paid: elsewhere` all movements.",
     integer,
   ),
   originalReference: describe(

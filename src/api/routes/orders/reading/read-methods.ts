@@ -6,7 +6,7 @@ import type { Method } from "../../../../market/tables/book-change.ts";
 import { requestLimits } from "../../../../market/values/request-limits.ts";
 import type { TableReads } from "../../../http/exports/table-reads.ts";
 
-export type DescribedMovement<Row extends Movement = Movement> = Row & {
+type DescribedMovement<Row extends Movement = Movement> = Row & {
   readonly method: Method;
   readonly reference: string | undefined;
 };
