@@ -1,8 +1,8 @@
 /** The client's loop and the adapter for Stripe, against a mock that replays a 500 for its key as Stripe does. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import * as fc from "fast-check";
+import { eventually } from "../../lab/harness/wait.ts";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { BazaarClient, type RunPayoutsOptions } from "../../src/client/index.ts";
 import { payOut } from "../../src/client/pay-out.ts";
@@ -201,14 +201,14 @@ test("the program works on four purchases at once, and on none twice at once", a
       const id = purchase.references.join();
       if (reading.has(id)) overlaps.push(id);
       most = Math.max(most, reading.add(id).size);
-      await sleep(25);
+      await eventually("four purchases to be read at once", () => most >= 4);
       return await provider.payments(purchase).finally(() => reading.delete(id));
     },
   });
   const [reading, overlaps, orders] = [new Set<string>(), [] as string[], [await buy()]];
   let most = 0;
   await step();
-  while (orders.length < 6) orders.push(await buy());
+  while (orders.length < 9) orders.push(await buy());
   for (const order of orders) await refund(await exchange(order.number, 6_000), 10);
   await step();
   assert.deepEqual([most, overlaps], [4, []]);
