@@ -102,12 +102,12 @@ class History {
       case "run a program":
         return await programs.run(() => this.#pick(...this.#fates));
       case "race":
-        // A program reports a refusal while the other one's request is still on its way, and staff act on it.
+        // One program gets its answer while the other's request is still on its way, and staff act on the result.
         for (const each of [1, 2]) await programs.runToRequest(each);
         if (programs.flights.length === 0) return;
         programs.land(
           programs.flights.length - 1,
-          this.#pick("refused", "refused, key unused", "refused, key unused"),
+          this.#pick("done", "refused", "refused, key unused", "refused, key unused"),
         );
         await programs.step(2);
         return await this.#perform("advice");

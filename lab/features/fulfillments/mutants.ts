@@ -82,7 +82,7 @@ const paymentMutants: MutantTable = {
   },
   "movement-beyond-the-debt": {
     rule: "no more money moves than is owed",
-    file: "features/orders/money/staff-commands.ts",
+    file: "features/orders/money/record-movement.ts",
     from: "overpaid || amountMinor <= dueMinor",
     to: "true",
   },

@@ -97,8 +97,8 @@ export const payoutMutants: MutantTable = {
   "restore-leaves-no-doubt": {
     rule: "a person checks what the shop owed at the point of a restore",
     file: "market/money/book.ts",
-    from: 'doubts.has("restore")',
-    to: "false",
+    from: "restoredAt === undefined ? []",
+    to: "true ? []",
   },
   "pending-refund-unlisted": {
     rule: "a purchase is listed while a refund is pending",
