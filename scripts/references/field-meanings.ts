@@ -135,6 +135,9 @@ const meanings: Readonly<Record<string, string>> = {
   changed: "The order's number, and its metadata after the change.",
   balance: "Whether the buyer or the shop still owes money, and how much.",
   "CashBookRow.by": "Who entered the change, if the request had a key.",
+  "settled.owedBy": "Who owed the money.",
+  "settled.providerRefundsMinor": "The card refunds that nobody had confirmed.",
+  "ClaimRefusal.attempt": "The claim's `attempt`.",
   "Order.balance":
     "Only in the reply to a request with `dryRun`: who would owe how much for the order and its exchanges if the request were carried out.",
   "original.kind": "The original change's kind.",

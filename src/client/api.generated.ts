@@ -279,7 +279,7 @@ export interface components {
             readonly paidElsewhereMinor?: number;
             /** @description The total refunded for the order through returns, refunds and its cancellation, less the refunds that were reversed. If the field is absent, its value is 0. */
             readonly refundedMinor?: number;
-            /** @description For each line, the refund that the buyer would get for returning all its remaining units. Normally that is what they paid for the units, and the field is absent. It appears once an earlier refund affects these amounts. An amount can include money that you still owe the buyer after reversing a refund (docs/build/payouts.md#a-reversed-refund-that-had-lowered-a-return). A cancelled order never has this field. */
+            /** @description For each line, the refund that the buyer would get for returning all its remaining units. Normally that is what they paid for the units, and the field is absent. It appears once an earlier refund affects these amounts. An amount can include money that you still owe the buyer after reversing a refund (docs/build/returns.md#a-reversed-refund-that-had-lowered-a-return). A cancelled order never has this field. */
             readonly returnableMinor?: readonly number[];
             /** @description What the shop owes the buyer after reversing refunds. For example, if you reverse the refund for a returned mug, Bazaar treats that refund as never paid, so you owe the buyer the mug's price. */
             readonly owedMinor?: number;
@@ -299,7 +299,7 @@ export interface components {
              * @enum {string}
              */
             readonly paid?: "provider" | "elsewhere" | "unpaid";
-            /** @description The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`. It includes the order's further payments. */
+            /** @description The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`. It includes further payments at the provider, and with `paid: elsewhere` all movements. */
             readonly paidMinor?: number;
             /** @description The reference with which the order was placed, if `reference` was corrected later. */
             readonly originalReference?: string;
@@ -322,9 +322,9 @@ export interface components {
             readonly cancelledAt?: string;
             /** @description The order's returns. A return does not change the order's `status`. A later cancellation takes back only the remaining units. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
-            /** @description Warnings about refunds, to show to staff. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/build/payouts.md#reversals). Recording a return can cause the same warning. Bazaar also warns of refunds that are recorded against the wrong part of the order (see `misallocated`). The reply to a new order warns instead of facts that its request left out. */
+            /** @description Warnings about refunds, to show to staff. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/build/returns.md#reversals). Recording a return can cause the same warning. Bazaar also warns of refunds that are recorded against the wrong part of the order (see `misallocated`). The reply to a new order warns instead of facts that its request left out. */
             readonly warnings?: readonly string[];
-            /** @description When you correct a refund, the reply lists here any other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. The mug is already fully refunded, so Bazaar records the 2.50 as a refund of the shipping charge. When you correct the first refund, the second is listed here (docs/build/payouts.md#when-more-has-happened-since-the-mistake). */
+            /** @description When you correct a refund, the reply lists here any other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. The mug is already fully refunded, so Bazaar records the 2.50 as a refund of the shipping charge. When you correct the first refund, the second is listed here (docs/build/returns.md#when-more-has-happened-since-the-mistake). */
             readonly misallocated?: readonly {
                 /** @description The id of a refund that is recorded against the wrong part of the order, such as the shipping instead of a mug. To move it to the right part, correct it with `reallocate: true`. */
                 readonly refundId: number;
@@ -1625,7 +1625,7 @@ export interface components {
             readonly unspecifiedMinor?: number;
             /** @description The movement's reference, or else the refund's, such as a bank transfer's id. */
             readonly reference?: string;
-            /** @description The debt that a settlement has written off. Only those of release 2.0 and earlier ones can be `unknown`, or have `providerRefundsMinor`: the card refunds that nobody had confirmed. */
+            /** @description The debt that a settlement has written off. Only those of release 2.0 and earlier ones can be `unknown`, or have `providerRefundsMinor`. */
             readonly settled?: {
                 /** @enum {string} */
                 readonly owedBy: "buyer" | "shop" | "nobody" | "unknown";
@@ -3175,6 +3175,8 @@ export interface components {
             readonly decimal?: "comma" | "point";
             /** @description If true, the CSV export has texts as they were typed. Otherwise, Bazaar puts an apostrophe before a leading `=`, `+`, `-` or `@`, so that spreadsheets do not run a buyer's text as a formula. Never open a raw export in a spreadsheet. */
             readonly raw?: boolean;
+            /** @description The IANA name of the zone in which days begin, and in which a CSV export writes its times, such as Europe/Berlin; by default UTC. */
+            readonly timeZone?: string;
             /** @description Only the results for this customer. */
             readonly customer?: string;
             /** @description Only the purchase of this order. */

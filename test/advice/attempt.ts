@@ -143,7 +143,7 @@ export class Attempt {
     if (route.includes("/webhooks/")) await create("POST /webhooks", { url: `${this.world.url}/hook` });
     if (/webhooks.*(retry|skip)/.test(route)) await this.#awaitFailingChange();
     this.body = this.validBody();
-    if (route.includes("/purchase/")) await this.readPurchase();
+    if (/purchase.(settle|resume|copy)/.test(route)) await this.readPurchase();
   }
 
   /** Puts the purchase's current version into the request. */
@@ -178,7 +178,8 @@ function validBodies(attempt: Attempt): readonly (readonly [routes: RegExp, body
     [/correct/, { refundId: 1, refundMinor: 5 }],
     [/payment$/, { paid: "provider", reference: name }],
     [/movements$/, { amountMinor: 1, method: "cash" }],
-    [/outcome$/, { outcome: "failed", amountMinor: 1 }],
+    [/copy$/, { payments: [] }],
+    [/refusal$/, { claim: "m1.0", attempt: 1 }],
     [/fulfillments.cancel/, { id: 1 }],
     [/tracking/, { id: 1, tracking: "DHL 1" }],
     [/to-ship.import/, `order,tracking\n${parameter},DHL 1\n`],

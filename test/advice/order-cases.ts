@@ -18,7 +18,7 @@ async function changeOnce(a: Attempt, i: number): Promise<void> {
   const next = (fields: object): unknown => Object.assign(a.body, fields);
   if (a.route.startsWith("PATCH")) next({ metadata: { gift: `${i}` } });
   if (a.route.endsWith("payment")) next({ reference: `pi_${i}` });
-  if (a.route.endsWith("settle")) await a.readPurchase();
+  if (/settle|resume/.test(a.route)) await a.readPurchase();
   if (a.route.endsWith("tracking")) next({ tracking: `UPS ${i}` });
   if (a.route.endsWith("correct")) next({ refundId: i + 1, refundMinor: 10 + i });
   if (a.route.endsWith("fulfillments")) await a.order("fulfillments/cancel", { id: i });
@@ -79,21 +79,50 @@ export const orderCases: Cases = {
     await a.readPurchase();
     await a.retry();
   },
+  "purchase-changed on refunds|return|cancel|exchange|refusal":
+    "It takes an exchange between the front-end's look-up of the purchase and its command.",
   "movement-refused on movements": corrected(
     () => ({ amountMinor: 401 }),
-    /can be at most (\d+)/,
-    (_, most) => ({ amountMinor: Number(most) }),
+    /record a movement with "(\w+)": true/,
+    (_, field) => ({ [field]: true }),
   ),
+  "movement-refused on payment": async (a) => {
+    await a.order("payment", { paid: "elsewhere", amountMinor: 100 });
+    await a.refused(/a further payment with its "amountMinor"/);
+    await a.order("movements", { amountMinor: 300, method: "provider", reference: a.name });
+  },
+  "movement-refused on settle": async (a) => {
+    await a.order("payment", { paid: "provider", reference: a.name });
+    await a.order("refunds", { refundMinor: 5 });
+    const copy = async (refunds: readonly object[]) => {
+      const { version } = await a.ok("GET /orders/:number/purchase");
+      const { claim } = await a.order("purchase/copy", {
+        version,
+        payments: [{ id: a.name, receivedMinor: 400, refunds }],
+      });
+      await a.readPurchase();
+      return claim;
+    };
+    const { key } = await copy([]);
+    await a.refused(/Wait until your payout program has seen it/);
+    await copy([{ id: `re_${a.name}`, amountMinor: 5, state: "done", key }]);
+    await a.retry();
+  },
   "movement-refused": async (a) => {
     await a.order("payment", { paid: "unpaid" });
-    await a.order("movements", { amountMinor: 100, method: "cash" });
-    await a.retry({ amountMinor: Number(await a.refused(/can be at most (\d+)/)) });
+    const field = await a.refused(/Leave out "(\w+)"/, {
+      paidElsewhere: true,
+      ...(a.route.endsWith("exchange") && a.returned(4)),
+    });
+    await a.retry({ [field]: undefined });
   },
-  "payment-not-applicable on movements": async (a) => {
+  "payment-not-applicable on movements|settle|resume": async (a) => {
     const bought = a.parameter;
     await sellInstead(a);
+    await a.readPurchase();
     await a.refused(/Check the order's number/);
     a.parameter = bought;
+    await a.readPurchase();
     await a.retry();
   },
   "purchase-changed": unblocked(
@@ -108,10 +137,15 @@ export const orderCases: Cases = {
   ),
   "order-erased": async (a) => {
     await a.ok("POST /customers/forget", { customer: a.name, force: true });
-    await a.refused(/settle the purchase by hand/);
-    await a.order("purchase/settle", { version: (await a.ok("GET /orders/:number/purchase")).version });
+    const isMovement = a.route.endsWith("movements");
+    await a.refused(/as received by bank/, isMovement ? { method: "provider", reference: a.name } : {});
+    await a.retry(
+      isMovement
+        ? { method: "bank" }
+        : { paid: "elsewhere", reference: undefined, movement: { method: "bank" } },
+    );
   },
-  "too-many-changes on outcome": "It takes 1,000 different outcomes.",
+  "too-many-changes on copy": "It takes 1,000 different copies.",
   "too-many-changes": {
     isLong: true,
     async steps(a) {

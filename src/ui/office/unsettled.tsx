@@ -45,7 +45,7 @@ export function UnsettledScreen(): JSX.Element {
         <ExportButton
           label="Export unsettled money"
           file={`unsettled-${today()}.csv`}
-          path={withQuery("purchases", { format: "csv", decimal: localCsv.decimal })}
+          path={withQuery("purchases", localCsv)}
         />
       </Heading>
       <div class="card">

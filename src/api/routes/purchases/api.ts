@@ -7,6 +7,7 @@ import { referenceDigest } from "../../../market/money/order-payment.ts";
 import { respondCollectedPage } from "../../http/collected-page.ts";
 import { csvStyleParameters, withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { periodParameters } from "../../http/period.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import {
@@ -82,7 +83,7 @@ export const api = featureApi({
             searchPurchases(reads, call.query, settingsOf(call)),
           ),
       }),
-      csvStyleParameters,
+      { ...csvStyleParameters, timeZone: periodParameters.timeZone },
       exportPurchases,
     ),
     route("POST /orders/:number/payment", {

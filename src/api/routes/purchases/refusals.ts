@@ -100,6 +100,6 @@ export const purchaseRefusals: Views["refusals"] = {
     status: 409,
     meaning: "The order cannot be given a payment reference, because its customer was erased.",
     message:
-      "This order's customer was erased, so it stores no payment's id. Record the money as a movement by bank.",
+      "This order's customer was erased, so it stores no payment's id. Record the money as received by bank instead.",
   },
 };

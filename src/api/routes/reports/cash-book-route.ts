@@ -55,7 +55,7 @@ const rowReply = namedSchema(
         string,
       ),
       settled: describe(
-        "The debt that a settlement has written off. Only those of release 2.0 and earlier ones can be `unknown`, or have `providerRefundsMinor`: the card refunds that nobody had confirmed.",
+        "The debt that a settlement has written off. Only those of release 2.0 and earlier ones can be `unknown`, or have `providerRefundsMinor`.",
         reply(
           { owedBy: stringEnum(...debtors, "unknown") },
           { amountMinor: integer, providerRefundsMinor: integer },

@@ -4,9 +4,9 @@ import { command } from "../../../market/core/command.ts";
 import type { Book } from "../../../market/money/book.ts";
 import type { Transaction } from "../../../market/state/transaction.ts";
 import { addMovement, changeState, type Draft, newDraft } from "./draft.ts";
-import { refuse } from "./hand-back.ts";
+import { movementRefused, refuse } from "./hand-back.ts";
 import { type LoadedPurchase, withBook } from "./purchase-command.ts";
-import { recordByStaff, staffDefaults, staffFields } from "./staff-command.ts";
+import { bookRefusals, recordByStaff, recordMovements, staffDefaults, staffFields } from "./staff-command.ts";
 
 /** Staff have looked at the provider. No program can read an erased payment, so their look also ends its pending refunds. */
 function draftAfterLook(transaction: Transaction, purchase: LoadedPurchase, book: Book): Draft {
@@ -20,13 +20,14 @@ export const writeOffDebt = command({
   ...staffDefaults,
   kind: "write-off-debt",
   code: 82,
+  refusals: [...bookRefusals, movementRefused],
   body: staffFields,
   retriedAs: (request) => ({ ...request, kind: "settle-by-hand" }),
   decide: (transaction, request) =>
     withBook(transaction, request, (purchase, book) => {
       const draft = draftAfterLook(transaction, purchase, book);
       addMovement(draft, { amountMinor: book.debtMinor, method: "written-off" });
-      return book.claim === undefined ? recordByStaff(draft) : refuse("open-claim");
+      return book.claim === undefined ? recordMovements(draft) : refuse("open-claim");
     }),
   describe: ({ order }) => `write off the debt for the purchase of order ${order}`,
 });
@@ -35,6 +36,7 @@ export const resumePurchase = command({
   ...staffDefaults,
   kind: "resume-purchase",
   code: 83,
+  refusals: bookRefusals,
   body: staffFields,
   decide: (transaction, request) =>
     withBook(transaction, request, (purchase, book) => {

@@ -16,6 +16,7 @@ import { reply } from "../../../market/state/reply.ts";
 import type { Transaction } from "../../../market/state/transaction.ts";
 import { movementId } from "../../../market/tables/book-change.ts";
 import { eventsOfKind } from "../../../market/tables/order-events.ts";
+import { missingOrCancelledRefusals } from "../replies.ts";
 import { copyProvider, type ProviderPayment, providerPayments } from "./copy-provider.ts";
 import {
   addMovement,
@@ -28,6 +29,7 @@ import {
 } from "./draft.ts";
 import {
   type LoadedPurchase,
+  purchaseChanged,
   purchaseCommandDefaults,
   purchaseFields,
   withBook,
@@ -146,6 +148,7 @@ const refuseClaim = command({
   ...programDefaults,
   kind: "refuse-claim",
   code: 88,
+  refusals: [missingOrCancelledRefusals[0], purchaseChanged],
   body: { ...purchaseFields, claim: movementId, attempt: varint() },
   decide: (transaction, request) =>
     withBook(transaction, request, (purchase, { claim }) => {

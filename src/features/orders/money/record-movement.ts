@@ -13,7 +13,7 @@ import { isClaimExpired } from "./program-commands.ts";
 import { type LoadedPurchase, withBook } from "./purchase-command.ts";
 import {
   ownPaymentOf,
-  recordByStaff,
+  recordMovements,
   sellOrder,
   staffDefaults,
   staffFields,
@@ -103,7 +103,7 @@ function decideMovement(
     if (!isClaimExpired(book.claim, transaction)) return refuse("open-claim");
     changeState(draft, { id: undone.id, state: "failed" });
     draft.book.stop = "unchecked";
-    return request.amountMinor === 0 ? recordByStaff(draft) : refuse("stopped");
+    return request.amountMinor === 0 ? recordMovements(draft) : refuse("stopped");
   }
   if (undone?.isOwn) draft.statement = { paid: chargedAmount(state) > 0 ? "unpaid" : undefined };
   const rows = undone?.isOwn ? ownPaymentOf(book, state) : undone ? [undone] : [];
@@ -113,7 +113,7 @@ function decideMovement(
     (request.amountMinor === 0
       ? undefined
       : addRequestedMovement(draft, book, request, Math.max(0, total(rows)))) ??
-    recordByStaff(draft)
+    recordMovements(draft)
   );
 }
 

@@ -15,12 +15,8 @@ const paymentNotApplicable = refusal("payment-not-applicable", 73, {
   obstacle: choice(["sell-order", "no-reference", "negative-difference", "exceeds-charge", "has-movements"]),
 });
 
-export const staffRefusals = [
-  ...purchaseCommandDefaults.refusals,
-  paymentNotApplicable,
-  movementRefused,
-  refusal("order-erased", 74, {}),
-] as const;
+export const bookRefusals = [...purchaseCommandDefaults.refusals, paymentNotApplicable] as const;
+export const staffRefusals = [...bookRefusals, movementRefused, refusal("order-erased", 74, {})] as const;
 
 export const staffDefaults = {
   ...purchaseCommandDefaults,
@@ -33,11 +29,13 @@ export const sellOrder = { reason: "payment-not-applicable", obstacle: "sell-ord
 
 export function recordByStaff(draft: Draft) {
   if (draft.state.order.side === "sell") return sellOrder;
-  if (isTooLarge(draft)) return refuse("exceeds-debt");
   return (
     checkEventLimit(draft.state, draft.statement ? "payment-changed" : "book-changed") ?? recordDraft(draft)
   );
 }
+
+export const recordMovements = (draft: Draft) =>
+  isTooLarge(draft) ? refuse("exceeds-debt") : recordByStaff(draft);
 
 export const ownPaymentOf = ({ standing }: Book, { order }: OrderState): readonly BookEntry[] =>
   standing.filter((row) => row.isOwn && row.order === order.number);

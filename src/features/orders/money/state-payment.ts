@@ -17,7 +17,7 @@ import { orderFields } from "../../../market/values/field-codecs.ts";
 import { addMovement, newDraft } from "./draft.ts";
 import { checkHandBack, refuse } from "./hand-back.ts";
 import { type LoadedPurchase, withBook } from "./purchase-command.ts";
-import { ownPaymentOf, recordByStaff, staffDefaults, staffFields, takeBackAll } from "./staff-command.ts";
+import { ownPaymentOf, recordMovements, staffDefaults, staffFields, takeBackAll } from "./staff-command.ts";
 
 /** Why an order cannot have been paid in this way. */
 export function checkStatement(
@@ -67,7 +67,7 @@ function decideStatement(
   if (isSamePayment && total(own) === amountMinor && method === undefined)
     return paid === statedWay(named) && amountMinor !== 0 && !transaction.actor?.note
       ? undefined
-      : recordByStaff(draft);
+      : recordMovements(draft);
 
   const received = book.standing.filter(
     (row) => row.amountMinor > 0 && row.method !== "assumed" && row.method !== "written-off",
@@ -94,7 +94,7 @@ function decideStatement(
   const at =
     paid === "provider" && digest !== undefined ? ({ method: paid, digest } as const) : method && { method };
   if (amountMinor !== 0) addMovement(draft, { amountMinor, isOwn: true, ...at });
-  return recordByStaff(draft);
+  return recordMovements(draft);
 }
 
 export const statePayment = command({

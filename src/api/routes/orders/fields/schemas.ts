@@ -296,7 +296,7 @@ export const orderOptionalFields = {
     integer,
   ),
   returnableMinor: describe(
-    "For each line, the refund that the buyer would get for returning all its remaining units. Normally that is what they paid for the units, and the field is absent. It appears once an earlier refund affects these amounts. An amount can include money that you still owe the buyer after reversing a refund (docs/build/payouts.md#a-reversed-refund-that-had-lowered-a-return). A cancelled order never has this field.",
+    "For each line, the refund that the buyer would get for returning all its remaining units. Normally that is what they paid for the units, and the field is absent. It appears once an earlier refund affects these amounts. An amount can include money that you still owe the buyer after reversing a refund (docs/build/returns.md#a-reversed-refund-that-had-lowered-a-return). A cancelled order never has this field.",
     array(integer),
   ),
   owedMinor: describe(
@@ -433,11 +433,11 @@ export const orderReply = namedSchema(
       array(orderReturnSchema),
     ),
     warnings: describe(
-      "Warnings about refunds, to show to staff. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/build/payouts.md#reversals). Recording a return can cause the same warning. Bazaar also warns of refunds that are recorded against the wrong part of the order (see `misallocated`). The reply to a new order warns instead of facts that its request left out.",
+      "Warnings about refunds, to show to staff. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/build/returns.md#reversals). Recording a return can cause the same warning. Bazaar also warns of refunds that are recorded against the wrong part of the order (see `misallocated`). The reply to a new order warns instead of facts that its request left out.",
       array(string),
     ),
     misallocated: describe(
-      "When you correct a refund, the reply lists here any other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. The mug is already fully refunded, so Bazaar records the 2.50 as a refund of the shipping charge. When you correct the first refund, the second is listed here (docs/build/payouts.md#when-more-has-happened-since-the-mistake).",
+      "When you correct a refund, the reply lists here any other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. The mug is already fully refunded, so Bazaar records the 2.50 as a refund of the shipping charge. When you correct the first refund, the second is listed here (docs/build/returns.md#when-more-has-happened-since-the-mistake).",
       array(
         reply(
           {
