@@ -25,7 +25,12 @@ export interface ShownPurchase {
   }[];
   /** Only in 2.0: the card refunds that a program or staff have confirmed. */
   readonly providerRefundedMinor?: number;
-  readonly payout?: { readonly reason?: string; readonly transferKey?: string };
+  readonly payout?: {
+    readonly outcome: string;
+    readonly current: boolean;
+    readonly reason?: string;
+    readonly transferKey?: string;
+  };
 }
 
 export interface Money {
@@ -68,7 +73,9 @@ export function assertKeepsDebt(
   const { owedBy, providerRefundsMinor } = older.balance;
   const { stop, unverified } = today.balance;
   if (stop !== undefined || debtOf(today) !== 0) assert.ok(today.need, "it is listed");
-  if (older.need && confirmedMinor === (older.providerRefundedMinor ?? 0))
+  // 2.0 also listed a purchase for an outcome that later changes had overtaken.
+  const isOvertaken = older.payout?.current === false && older.payout.outcome !== "settled";
+  if (older.need && !isOvertaken && confirmedMinor === (older.providerRefundedMinor ?? 0))
     assert.ok(today.need, "it stays listed");
   if (older.payout?.reason === "transferring" || older.payout?.transferKey !== undefined) {
     // A purchase shows one stop. The other remains when the shared payment is corrected.

@@ -143,9 +143,9 @@ async function assertCashBookMatchesRelease(url: string, expected: ReleasedPage)
   assert.deepEqual(pickExpectedFields(expected.data, rows), expected.data, url);
 }
 
-/** These releases listed a buyer's plain debt or an unconfirmed card refund only on request, if at all. */
+/** These releases listed a plain debt, an unconfirmed card refund or an erased shared payment only on request, if at all. */
 const newNeeds: Readonly<Partial<Record<ReleasedFormat, NewNeeds>>> = {
-  11: { shortfall: [7], unconfirmed: [12] },
+  11: { shortfall: [7], shared: [8], unconfirmed: [12] },
   12: { shortfall: [2, 3, 6, 8, 11] },
   13: { shortfall: [5] },
 };

@@ -149,20 +149,17 @@ const newNeeds: Readonly<Record<number, NewNeeds>> = {
   13: {
     shared: [29, 191, 291, 339, 360, 372, 383],
     shortfall: [356],
-    unconfirmed: [338],
-    unchecked: [345, 364],
+    unchecked: [338, 345, 364],
   },
   14: {
     shared: [29, 191, 291, 339, 360, 372, 383, 422, 441, 481],
     shortfall: unpaidSince14,
-    unconfirmed: [338],
-    unchecked: [79, 345, 364],
+    unchecked: [79, 338, 345, 364],
   },
   15: {
     shared: [29, 191, 291, 339, 360, 372, 383, 441, 481, 544, 584, 589],
     shortfall: [4, ...unpaidSince14, 563, 564, 568, 569, 570, 572, 574, 580, 582],
-    unconfirmed: [338],
-    unchecked: [79, 345, 364, 552, 556],
+    unchecked: [79, 338, 345, 364, 552, 556],
   },
   16: { unchecked: [345, 364, 552] },
 };

@@ -109,7 +109,7 @@ function arePaymentsReplaced(states: States, position: number): boolean {
 function mayHaveRefundedMore(states: States, since: number, confirmedMinor: number): boolean {
   const dueBefore = (position: number): number => {
     const earlier = statesWithPaymentsBefore(states, position);
-    return earlier.some((state) => currentDigest(state) !== undefined)
+    return [...earlier, ...states].some((state) => currentDigest(state) !== undefined)
       ? replayEntries(earlier).refundsMinor
       : 0;
   };
