@@ -72,6 +72,9 @@ const violatingImportsByRule: Readonly<Record<string, readonly string[]>> = {
     "src/storage/a.ts → src/features/holds/a.ts",
     "src/api/http/a.ts → src/features/holds/a.ts",
   ],
+  "only the refund allocator uses the debts that reversals left": [
+    "src/market/money/a.ts → src/market/money/reversal-debts/a.ts",
+  ],
   "only the readers of older records and the replay of older commands use what older releases inferred": [
     "src/market/money/a.ts → src/market/money/legacy/a.ts",
   ],

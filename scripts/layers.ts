@@ -86,7 +86,7 @@ const labLoaderPath = "src/cli/programs/load-lab.ts";
 const legacyImporters = [
   "market/money/legacy/",
   // These read older records.
-  "market/money/(refund-allocator|movements|book)\\.ts$",
+  "market/money/book/(movements|book)\\.ts$",
   "api/routes/reports/read-cash-book\\.ts$",
   // These replay older commands, or repeat them after a restore.
   "features/orders/legacy/",
@@ -138,6 +138,10 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
   "only the readers of older records and the replay of older commands use what older releases inferred": [
     new RegExp(`^(?!src/(${legacyImporters.join("|")}))`),
     /^(?!src\/(market\/money|features\/orders)\/legacy\/)/,
+  ],
+  "only the refund allocator uses the debts that reversals left": [
+    /^(?!src\/market\/money\/(refund-allocator\.ts$|reversal-debts\/))/,
+    /^(?!src\/market\/money\/reversal-debts\/)/,
   ],
   "recovery is used only through its entrances": [
     /^(?!src\/recovery\/)/,

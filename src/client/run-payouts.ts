@@ -5,18 +5,22 @@
  * The law: a purchase whose payout throws stops no other, and is never forgotten. It is tried again at intervals, and
  * the stored position stays before its change, so that a restart finds it too.
  */
-import type { BazaarClient } from "./client.ts";
 import { ClientFailure } from "./failure.ts";
 import type { RunPayoutsOptions } from "./options.ts";
-import type { Purchase } from "./order-types.ts";
+import type { Purchase, PurchaseResult } from "./order-types.ts";
 import { checkProvider, isPayable } from "./pay-out.ts";
-import type { PaymentProvider } from "./payout-types.ts";
+import type { PaymentProvider, Payout } from "./payout-types.ts";
 import * as reply from "./replies.ts";
 import type { Requester } from "./requester.ts";
 import { allRows, changeWaitSeconds, pageMax } from "./results.ts";
 import type { Change } from "./types.ts";
 
-type Market = Pick<BazaarClient, "eachOrder" | "purchase" | "eachPurchaseInNeed" | "payOut">;
+interface Market {
+  eachOrder(filter: { readonly reference: string }): AsyncIterable<{ readonly number: number }>;
+  purchase(order: number): Promise<PurchaseResult>;
+  eachPurchaseInNeed(): AsyncIterable<Purchase>;
+  payOut(order: number, provider: PaymentProvider): Promise<Payout>;
+}
 
 /** Few enough for a provider's rate limit, since each purchase sends one request at a time. */
 const purchasesAtOnceMax = 4;

@@ -35,8 +35,7 @@ export const accessCases: Cases = {
     isLong: true,
     steps: unblocked(addAsMany(200), /Revoke one/, (a) => a.ok("DELETE /keys/:id")),
   },
-  "forbidden on copy":
-    "Takes a restart with another setting. test/payouts/run-payouts.test.ts provokes it.",
+  "forbidden on copy": "Takes a restart with another setting. test/payouts/run-payouts.test.ts provokes it.",
   "forbidden on orders": {
     market: { token: "the-shop-s-token" },
     async steps(a) {

@@ -96,13 +96,13 @@ export const payoutMutants: MutantTable = {
   },
   "restore-leaves-no-doubt": {
     rule: "a person checks what the shop owed at the point of a restore",
-    file: "market/money/book.ts",
+    file: "market/money/book/book.ts",
     from: "restoredAt === undefined ? []",
     to: "true ? []",
   },
   "pending-refund-unlisted": {
     rule: "a purchase is listed while a refund is pending",
-    file: "market/money/balance.ts",
+    file: "market/money/book/balance.ts",
     from: "pendingMinor === undefined ?",
     to: "true ?",
   },

@@ -77,8 +77,8 @@ export const mutants: MutantTable = requiring("needsWebhooks", {
   "erasure-ignores-refunds": {
     rule: "a customer whose refund is due is erased only by force",
     file: "features/customers/unfinished-orders.ts",
-    from: "unshipped || unpaidRefund ?",
-    to: "unshipped ?",
+    from: "unshipped || money.unpaidRefund ||",
+    to: "unshipped ||",
   },
   "webhook-erasure-overtakes": {
     rule: "an erasure waits for the requests in flight",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Balance } from "../../market/money/balance.ts";
+import type { Balance } from "../../market/money/book/balance.ts";
 import { describeOpenRefund } from "./open-refunds.ts";
 
 test("the message before an erasure takes a debt from the balance, and never from the need", () => {

@@ -1,6 +1,6 @@
 /** Finds open refunds and unpaid orders before an erasure, which removes what is needed to pay or collect them. */
 import { commandFailure } from "../../lib/command-line/command-failure.ts";
-import type { Balance, Need } from "../../market/money/balance.ts";
+import type { Balance, Need } from "../../market/money/book/balance.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
 
 export interface OpenRefund {

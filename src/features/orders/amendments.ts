@@ -30,10 +30,10 @@ import {
   integritySince,
   recordedFactsSince,
 } from "../../market/versions.ts";
+import { checkHandBack, handBackRefusals } from "./hand-back.ts";
 import { ifRevisionField } from "./if-revision.ts";
-import { checkHandBack, handBackRefusals } from "./money/hand-back.ts";
-import { contextField, loadsPurchase } from "./money/purchase-command.ts";
 import { allocationField, orderRules } from "./order-request.ts";
+import { contextField, loadsPurchase } from "./purchase-command.ts";
 import {
   fieldRequired,
   missingOrCancelledRefusals,

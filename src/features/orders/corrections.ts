@@ -30,15 +30,10 @@ import {
   lineNotFound,
   namedRefundRefusals,
 } from "./amendments.ts";
+import { checkHandBack, handBackRefusals } from "./hand-back.ts";
 import { ifRevisionField } from "./if-revision.ts";
-import { checkHandBack, handBackRefusals } from "./money/hand-back.ts";
-import {
-  contextField,
-  loadPurchase,
-  purchaseCommandDefaults,
-  purchaseOrders,
-} from "./money/purchase-command.ts";
 import { orderRules } from "./order-request.ts";
+import { contextField, loadPurchase, purchaseCommandDefaults, purchaseOrders } from "./purchase-command.ts";
 import { refundTooLarge, toOrderStateReply } from "./replies.ts";
 
 /** What the request leaves out stays as it was, except that the amount of a reversed refund becomes its debt. */

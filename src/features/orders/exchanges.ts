@@ -34,9 +34,8 @@ import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
 import { integritySince, recordedFactsSince, safeDefaultsSince } from "../../market/versions.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
+import { checkHandBack, handBackRefusals } from "./hand-back.ts";
 import { ifRevisionField } from "./if-revision.ts";
-import { checkHandBack, handBackRefusals } from "./money/hand-back.ts";
-import { contextField, loadsPurchase } from "./money/purchase-command.ts";
 import {
   addLineItemsToWriteSet,
   checkSingleLineOrder,
@@ -54,6 +53,7 @@ import {
   type PlacedDecision,
   totalPriceOf,
 } from "./place-order.ts";
+import { contextField, loadsPurchase } from "./purchase-command.ts";
 import {
   invalidAdjustments,
   lineRefusals,

@@ -24,9 +24,8 @@ import {
 } from "../../market/versions.ts";
 import { cancelOrder, findUncancelledOrder } from "./cancel-order.ts";
 import { decodeOrderRequests } from "./encoded-orders.ts";
+import { checkHandBack, handBackRefusals } from "./hand-back.ts";
 import { ifRevisionField } from "./if-revision.ts";
-import { checkHandBack, handBackRefusals } from "./money/hand-back.ts";
-import { contextField, loadsPurchase } from "./money/purchase-command.ts";
 import {
   addLineItemsToWriteSet,
   checkSingleLineOrder,
@@ -38,6 +37,7 @@ import {
   placeCommandCode,
 } from "./order-request.ts";
 import { placeOrder } from "./place-order.ts";
+import { contextField, loadsPurchase } from "./purchase-command.ts";
 import {
   cancelledReply,
   invalidAdjustments,

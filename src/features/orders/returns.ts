@@ -44,9 +44,8 @@ import {
 } from "../../market/versions.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
+import { checkHandBack, handBackRefusals } from "./hand-back.ts";
 import { ifRevisionField } from "./if-revision.ts";
-import { checkHandBack, handBackRefusals } from "./money/hand-back.ts";
-import { contextField, loadsPurchase } from "./money/purchase-command.ts";
 import { allocationField, orderRules } from "./order-request.ts";
 import {
   checkWriteOff,
@@ -55,6 +54,7 @@ import {
   writeOffAtShelf,
   writeOffTooLarge,
 } from "./parcels.ts";
+import { contextField, loadsPurchase } from "./purchase-command.ts";
 import {
   fieldRequired,
   missingOrCancelledRefusals,

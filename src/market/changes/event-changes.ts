@@ -5,7 +5,7 @@
 
 import { list, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { isOutside } from "../money/movements.ts";
+import { isOutside } from "../money/book/movements.ts";
 import { markOf } from "../money/order-amounts.ts";
 import { referenceDigest } from "../money/order-payment.ts";
 import { type MovementRow, movementMethods } from "../tables/book-change.ts";

@@ -2,7 +2,7 @@
 
 import { isoTime } from "../../lib/iso-time.ts";
 import type { BalanceStep } from "../money/allocation/order-balances.ts";
-import { shownPayment } from "../money/movements.ts";
+import { shownPayment } from "../money/book/movements.ts";
 import { grandTotal, paidElsewhereTotal, refundedTotal, refundSteps } from "../money/order-amounts.ts";
 import { currentReference } from "../money/order-payment.ts";
 import { withBreakdowns } from "../money/refund-breakdown.ts";

@@ -1,4 +1,4 @@
-/** A *purchase* is an order with all its exchanges. It has one book of money (book.ts). */
+/** A *purchase* is an order with all its exchanges. It has one book of money (book/book.ts). */
 import type { OrderNumber } from "../../lib/units.ts";
 import type { OrderEvent } from "../tables/order-events.ts";
 import type { OrderState } from "../tables/rows.ts";

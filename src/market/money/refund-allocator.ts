@@ -7,7 +7,7 @@ import { type BalanceStep, OrderBalances } from "./allocation/order-balances.ts"
 import { listPriceOf, type PaymentPart } from "./allocation/payment-parts.ts";
 import { totalOf } from "./allocation/portions.ts";
 import { refundedTaxes, type TaxScope, taxScopes } from "./allocation/taxable-amounts.ts";
-import { InferredDebts } from "./legacy/inferred-debts.ts";
+import { InferredDebts } from "./reversal-debts/inferred-debts.ts";
 
 /** What was paid for some units of a line, and what earlier refunds have left of it. */
 export interface UnitAmounts {

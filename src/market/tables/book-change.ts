@@ -1,4 +1,4 @@
-/** What one command adds to a purchase's book of money. market/money/book.ts adds these changes up. */
+/** What one command adds to a purchase's book of money. market/money/book/book.ts adds these changes up. */
 import {
   type CodecValue,
   choice,

@@ -108,8 +108,8 @@ export const movementFields = {
 };
 
 /** What the payout programs of release 2.0 and earlier ones reported. */
-export const payoutOutcomes = ["settled", "failed", "refused", "shortfall", "unknown"] as const;
-export const payoutReasons = [
+const payoutOutcomes = ["settled", "failed", "refused", "shortfall", "unknown"] as const;
+const payoutReasons = [
   "exceeds-payments",
   "surplus",
   "underpaid",

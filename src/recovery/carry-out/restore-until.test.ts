@@ -12,7 +12,7 @@ import { webhooksTable } from "../../features/webhooks/tables.ts";
 import { ByteWriter } from "../../lib/bytes.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { itemId, orderNumber, position } from "../../lib/units.ts";
-import { bookOf } from "../../market/money/book.ts";
+import { bookOf } from "../../market/money/book/book.ts";
 import { marketState, rowsOf } from "../../market/state/market.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { findAllChanges } from "../../storage/store/all-pages.test-support.ts";

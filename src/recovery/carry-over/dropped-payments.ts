@@ -5,7 +5,7 @@
 
 import { ByteReader } from "../../lib/bytes.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { namedDigestsOf } from "../../market/money/movements.ts";
+import { namedDigestsOf } from "../../market/money/book/movements.ts";
 import { numbersOf } from "../../market/money/purchase.ts";
 import { type OrderState, orderStateRow } from "../../market/tables/rows.ts";
 import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";

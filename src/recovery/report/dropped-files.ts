@@ -12,7 +12,7 @@ import { createRenderer, type Renderer } from "../../market/changes/renderer.ts"
 import type { AnyCommand } from "../../market/core/command.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
-import { receivedOutside } from "../../market/money/movements.ts";
+import { receivedOutside } from "../../market/money/book/movements.ts";
 import { grandTotal, refundedTotal } from "../../market/money/order-amounts.ts";
 import { currentDigest, currentReference, statedWay } from "../../market/money/order-payment.ts";
 import type { OrderState } from "../../market/tables/rows.ts";

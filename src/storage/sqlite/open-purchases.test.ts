@@ -6,9 +6,9 @@ import { goods, idempotencyKeyId, named, order, Shop } from "../../app/fixture.t
 import { type Command, decodeCommand, encodeCommand, latestRules } from "../../app/schema.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import { logIndex, type OrderNumber, orderNumber, term } from "../../lib/units.ts";
-import { balanceOf, needOf } from "../../market/money/balance.ts";
-import { bookOf, paymentDigestsOf } from "../../market/money/book.ts";
-import { namedDigestsOf } from "../../market/money/movements.ts";
+import { balanceOf, needOf } from "../../market/money/book/balance.ts";
+import { bookOf, paymentDigestsOf } from "../../market/money/book/book.ts";
+import { namedDigestsOf } from "../../market/money/book/movements.ts";
 import { currentReference } from "../../market/money/order-payment.ts";
 import { hasMoneyChanges } from "../../market/money/purchase.ts";
 import type { OrderState } from "../../market/tables/rows.ts";

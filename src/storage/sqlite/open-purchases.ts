@@ -11,9 +11,9 @@
 import type Database from "better-sqlite3";
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { balanceOf, needOf } from "../../market/money/balance.ts";
-import { bookOf, paymentDigestsOf } from "../../market/money/book.ts";
-import { namedDigestsOf } from "../../market/money/movements.ts";
+import { balanceOf, needOf } from "../../market/money/book/balance.ts";
+import { bookOf, paymentDigestsOf } from "../../market/money/book/book.ts";
+import { namedDigestsOf } from "../../market/money/book/movements.ts";
 import { gatherPurchase, hasMoneyChanges, numbersOf } from "../../market/money/purchase.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { checkoutRow, type paymentFinder, uniteDescending } from "./indexes/payment-index.ts";

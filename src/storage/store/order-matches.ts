@@ -5,7 +5,7 @@
 
 import { fulfillmentStateOf, unitsByLine } from "../../market/changes/order-units.ts";
 import { currentMetadata, currentTracking } from "../../market/changes/shown-order.ts";
-import { namedDigestsOf } from "../../market/money/movements.ts";
+import { namedDigestsOf } from "../../market/money/book/movements.ts";
 import { bookEventsOf, currentReference, referenceDigest } from "../../market/money/order-payment.ts";
 import { hasMoneyChanges, owedAmount } from "../../market/money/purchase.ts";
 import { linePartsOf, type OrderLine } from "../../market/tables/order-line.ts";

@@ -123,7 +123,7 @@ async function beginPurchase(shop: Shop, buyer: number, upTo: (most: number) => 
     },
     async () => {
       const path = `/orders/${anOrder()}/purchase`;
-      const { version, references } = await send(`GET ${path}`);
+      const { version, references } = await shop.ok(`GET ${path}`);
       const payments = [...references, plant()].map((id) => ({
         id,
         receivedMinor: 9,

@@ -1,6 +1,6 @@
 /** `GET /purchases`: the purchases whose money is unsettled. A replica finds candidates, and each is checked as a whole. */
 import { present } from "../../../lib/assert.ts";
-import { balanceOf, needOf } from "../../../market/money/balance.ts";
+import { balanceOf, needOf } from "../../../market/money/book/balance.ts";
 import { currentDigest } from "../../../market/money/order-payment.ts";
 import { hasMoneyChanges, linkedOrders } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";

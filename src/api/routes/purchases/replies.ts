@@ -1,6 +1,6 @@
 /** The replies of the routes for purchases, and the changes of their money in the feed. */
 import { cardRefunders } from "../../../features/orders/operation.ts";
-import { needReasons } from "../../../market/money/balance.ts";
+import { needReasons } from "../../../market/money/book/balance.ts";
 import { purchaseOrdersMax, sharersMax } from "../../../market/money/purchase.ts";
 import { allMethods, bookedMethods, movementStates, stops } from "../../../market/tables/book-change.ts";
 import { paymentWays } from "../../../market/tables/order-events.ts";

@@ -1,9 +1,9 @@
 /** Shows a purchase, with its movements and the market's settings. Undefined fields are not serialized. */
 
 import type { CardRefunder } from "../../../features/orders/operation.ts";
-import { balanceOf, needOf, unpaidByOrder } from "../../../market/money/balance.ts";
-import { paymentDigestsOf } from "../../../market/money/book.ts";
-import { isPayment, shownPayment } from "../../../market/money/movements.ts";
+import { balanceOf, needOf, unpaidByOrder } from "../../../market/money/book/balance.ts";
+import { paymentDigestsOf } from "../../../market/money/book/book.ts";
+import { isPayment, shownPayment } from "../../../market/money/book/movements.ts";
 import { currentReference, paymentAmount, paymentWay } from "../../../market/money/order-payment.ts";
 import { numbersOf, parentOf, purchaseVersion } from "../../../market/money/purchase.ts";
 import type { TableReads } from "../../http/exports/table-reads.ts";

@@ -1,6 +1,6 @@
 /** `GET /reports/cash-book`: the money that bypassed the payment provider, as a list and as an export. */
 
-import { debtors } from "../../../market/money/balance.ts";
+import { debtors } from "../../../market/money/book/balance.ts";
 import { bookedMethods } from "../../../market/tables/book-change.ts";
 import { respondCollectedPage, type SearchStep } from "../../http/collected-page.ts";
 import { csvStyleParameters, withExport } from "../../http/exported.ts";

@@ -9,12 +9,13 @@ import type { OrderNumber } from "../../../lib/units.ts";
 import { describedMovement, findActor } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { refundReference } from "../../../market/changes/shown-order.ts";
+import { isOutside, outsideMovementsOf, total } from "../../../market/money/book/movements.ts";
+import type { Movement } from "../../../market/money/book-step.ts";
 import {
   balanceBeforeSettlement,
   isOlderCashChange,
   olderCashRow,
 } from "../../../market/money/legacy/older-cash-rows.ts";
-import { isOutside, type Movement, outsideMovementsOf, total } from "../../../market/money/movements.ts";
 import { markOf, refundSteps } from "../../../market/money/order-amounts.ts";
 import type { bookedMethods } from "../../../market/tables/book-change.ts";
 import { eventsOfKind } from "../../../market/tables/order-events.ts";

@@ -28,11 +28,11 @@ import { eventsOfKind, movementFields } from "../../../market/tables/order-event
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { safeDefaultsSince } from "../../../market/versions.ts";
 import { checkEventLimit } from "../amendments.ts";
+import type { movementRefused } from "../hand-back.ts";
 import { ifRevisionField } from "../if-revision.ts";
 import { recordImpliedPayment } from "../money/draft.ts";
-import type { movementRefused } from "../money/hand-back.ts";
-import { replyWithOrder } from "../money/purchase-command.ts";
 import { staffRefusals } from "../money/staff-command.ts";
+import { replyWithOrder } from "../purchase-command.ts";
 import { foundOrders, loadOlderPurchase, olderCommandDefaults, purchaseBody } from "./payouts.ts";
 
 const movementBody = {

@@ -47,9 +47,9 @@ import { connectorsSince, paidAmountsSince } from "../../../market/versions.ts";
 import { checkEventLimit, erasureFieldsFor } from "../amendments.ts";
 import { ifRevisionField } from "../if-revision.ts";
 import { correctHeirs, inheritedId, statementEvent } from "../money/draft.ts";
-import { loadPurchase, purchaseCommandDefaults, replyWithOrder } from "../money/purchase-command.ts";
 import { staffRefusals } from "../money/staff-command.ts";
 import { checkStatement } from "../money/state-payment.ts";
+import { loadPurchase, purchaseCommandDefaults, replyWithOrder } from "../purchase-command.ts";
 
 /** Maximum number of a program's outcomes per order. It allows several for each refund that an order can have. */
 const outcomesMax = 1_000;

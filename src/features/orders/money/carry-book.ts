@@ -7,15 +7,15 @@ import {
   paymentImplied,
 } from "../../../market/changes/event-changes.ts";
 import { command } from "../../../market/core/command.ts";
-import { bookOf, isProviderRefund } from "../../../market/money/book.ts";
-import { isPayment } from "../../../market/money/movements.ts";
+import { bookOf, isProviderRefund } from "../../../market/money/book/book.ts";
+import { isPayment } from "../../../market/money/book/movements.ts";
 import { numbersOf } from "../../../market/money/purchase.ts";
 import { type BookChange, bookChange, type MovementRow } from "../../../market/tables/book-change.ts";
 import { paymentWays, type RecordedEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { orderFields, personalText } from "../../../market/values/field-codecs.ts";
+import { purchaseCommandDefaults, purchaseFields, withBook } from "../purchase-command.ts";
 import { newDraft, recordDraft } from "./draft.ts";
-import { purchaseCommandDefaults, purchaseFields, withBook } from "./purchase-command.ts";
 
 const statement = record("a statement", {
   paid: optional(1, choice(paymentWays)),

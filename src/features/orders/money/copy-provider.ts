@@ -1,8 +1,13 @@
 /** Adds to a book what the payment provider has and the book lacks, and stops the purchase where the two differ. */
 import { type CodecValue, choice, list, optional, record, varint } from "../../../lib/codec.ts";
 import { sum } from "../../../market/money/allocation/line-shares.ts";
-import { type Book, type BookEntry, isProviderRefund, paymentDigestsOf } from "../../../market/money/book.ts";
-import { isAtProvider, isPayment, total } from "../../../market/money/movements.ts";
+import {
+  type Book,
+  type BookEntry,
+  isProviderRefund,
+  paymentDigestsOf,
+} from "../../../market/money/book/book.ts";
+import { isAtProvider, isPayment, total } from "../../../market/money/book/movements.ts";
 import { chargedAmount, referenceDigest } from "../../../market/money/order-payment.ts";
 import { purchaseOrdersMax } from "../../../market/money/purchase.ts";
 import { movementStates, type Stop, stops } from "../../../market/tables/book-change.ts";

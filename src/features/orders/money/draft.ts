@@ -1,8 +1,8 @@
 /** Collects what one command adds to a book, shows the book that would result, and records it on one order. */
 import { paymentImplied } from "../../../market/changes/event-changes.ts";
 import { sum } from "../../../market/money/allocation/line-shares.ts";
-import { type Book, type BookEntry, bookOf, type Purchase } from "../../../market/money/book.ts";
-import { shownPayment } from "../../../market/money/movements.ts";
+import { type Book, type BookEntry, bookOf, type Purchase } from "../../../market/money/book/book.ts";
+import { shownPayment } from "../../../market/money/book/movements.ts";
 import {
   currentDigest,
   currentReference,

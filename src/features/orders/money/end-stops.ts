@@ -1,11 +1,11 @@
 /** The commands that end the stops of a purchase. A write-off also ends its debt. */
 import { present } from "../../../lib/assert.ts";
 import { command } from "../../../market/core/command.ts";
-import type { Book } from "../../../market/money/book.ts";
+import type { Book } from "../../../market/money/book/book.ts";
 import type { Transaction } from "../../../market/state/transaction.ts";
+import { movementRefused, refuse } from "../hand-back.ts";
+import { type LoadedPurchase, withBook } from "../purchase-command.ts";
 import { addMovement, changeState, type Draft, newDraft } from "./draft.ts";
-import { movementRefused, refuse } from "./hand-back.ts";
-import { type LoadedPurchase, withBook } from "./purchase-command.ts";
 import { bookRefusals, recordByStaff, recordMovements, staffDefaults, staffFields } from "./staff-command.ts";
 
 /** Staff have looked at the provider. No program can read an erased payment, so their look also ends its pending refunds. */

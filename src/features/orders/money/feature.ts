@@ -1,4 +1,4 @@
-/** The commands that change a purchase's book of money (market/money/book.ts). */
+/** The commands that change a purchase's book of money (market/money/book/book.ts). */
 import type { Feature } from "../../../market/core/feature.ts";
 import { payoutSettings } from "../operation.ts";
 import { carryCommand } from "./carry-book.ts";

@@ -9,13 +9,25 @@ import { present } from "../../../lib/assert.ts";
 import { optional, record, varint } from "../../../lib/codec.ts";
 import { bookCopied, paymentImplied } from "../../../market/changes/event-changes.ts";
 import { command } from "../../../market/core/command.ts";
-import { type Book, heldByProvider, type OpenClaim, paymentDigestsOf } from "../../../market/money/book.ts";
-import { isPayment } from "../../../market/money/movements.ts";
+import {
+  type Book,
+  heldByProvider,
+  type OpenClaim,
+  paymentDigestsOf,
+} from "../../../market/money/book/book.ts";
+import { isPayment } from "../../../market/money/book/movements.ts";
 import { referenceDigest } from "../../../market/money/order-payment.ts";
 import { reply } from "../../../market/state/reply.ts";
 import type { Transaction } from "../../../market/state/transaction.ts";
 import { movementId } from "../../../market/tables/book-change.ts";
 import { eventsOfKind } from "../../../market/tables/order-events.ts";
+import {
+  type LoadedPurchase,
+  purchaseChanged,
+  purchaseCommandDefaults,
+  purchaseFields,
+  withBook,
+} from "../purchase-command.ts";
 import { missingOrCancelledRefusals } from "../replies.ts";
 import { copyProvider, type ProviderPayment, providerPayments } from "./copy-provider.ts";
 import {
@@ -27,13 +39,6 @@ import {
   newDraft,
   recordDraft,
 } from "./draft.ts";
-import {
-  type LoadedPurchase,
-  purchaseChanged,
-  purchaseCommandDefaults,
-  purchaseFields,
-  withBook,
-} from "./purchase-command.ts";
 
 const hourMs = 3_600_000;
 

@@ -1,16 +1,16 @@
 import { choice, flag, optional, type RecordOf, signed } from "../../../lib/codec.ts";
 import { command } from "../../../market/core/command.ts";
-import { balanceOf } from "../../../market/money/balance.ts";
-import { type Book, heldByProvider, paymentDigestsOf } from "../../../market/money/book.ts";
-import { total } from "../../../market/money/movements.ts";
+import { balanceOf } from "../../../market/money/book/balance.ts";
+import { type Book, heldByProvider, paymentDigestsOf } from "../../../market/money/book/book.ts";
+import { total } from "../../../market/money/book/movements.ts";
 import { chargedAmount, isErased, referenceDigest } from "../../../market/money/order-payment.ts";
 import type { Transaction } from "../../../market/state/transaction.ts";
 import { movementId, movementMethods } from "../../../market/tables/book-change.ts";
 import { orderFields } from "../../../market/values/field-codecs.ts";
+import { refuse } from "../hand-back.ts";
+import { type LoadedPurchase, withBook } from "../purchase-command.ts";
 import { addMovement, bookAfter, changeState, type Draft, keepReference, newDraft } from "./draft.ts";
-import { refuse } from "./hand-back.ts";
 import { isClaimExpired } from "./program-commands.ts";
-import { type LoadedPurchase, withBook } from "./purchase-command.ts";
 import {
   ownPaymentOf,
   recordMovements,

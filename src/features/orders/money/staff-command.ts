@@ -1,14 +1,14 @@
 import { choice } from "../../../lib/codec.ts";
 import { bookChanged, paymentChanged, paymentImplied } from "../../../market/changes/event-changes.ts";
-import { type Book, type BookEntry, isProviderRefund } from "../../../market/money/book.ts";
-import { isOutside, isPayment } from "../../../market/money/movements.ts";
+import { type Book, type BookEntry, isProviderRefund } from "../../../market/money/book/book.ts";
+import { isOutside, isPayment } from "../../../market/money/book/movements.ts";
 import { refusal } from "../../../market/state/reply.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { checkEventLimit } from "../amendments.ts";
+import { movementRefused, refuse } from "../hand-back.ts";
 import { ifRevisionField } from "../if-revision.ts";
+import { purchaseCommandDefaults, purchaseFields } from "../purchase-command.ts";
 import { type Draft, isTooLarge, recordDraft, takeBack } from "./draft.ts";
-import { movementRefused, refuse } from "./hand-back.ts";
-import { purchaseCommandDefaults, purchaseFields } from "./purchase-command.ts";
 
 /** Only older commands give `has-movements`. */
 const paymentNotApplicable = refusal("payment-not-applicable", 73, {

@@ -1,8 +1,8 @@
 import { choice, optional, type RecordOf, varint } from "../../../lib/codec.ts";
 import { command } from "../../../market/core/command.ts";
 import { sum } from "../../../market/money/allocation/line-shares.ts";
-import type { Book } from "../../../market/money/book.ts";
-import { isOutside, isPayment, total } from "../../../market/money/movements.ts";
+import type { Book } from "../../../market/money/book/book.ts";
+import { isOutside, isPayment, total } from "../../../market/money/book/movements.ts";
 import {
   chargedAmount,
   isErased,
@@ -14,9 +14,9 @@ import type { Transaction } from "../../../market/state/transaction.ts";
 import { type PaymentWay, paymentWays } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { orderFields } from "../../../market/values/field-codecs.ts";
+import { checkHandBack, refuse } from "../hand-back.ts";
+import { type LoadedPurchase, withBook } from "../purchase-command.ts";
 import { addMovement, newDraft } from "./draft.ts";
-import { checkHandBack, refuse } from "./hand-back.ts";
-import { type LoadedPurchase, withBook } from "./purchase-command.ts";
 import { ownPaymentOf, recordMovements, staffDefaults, staffFields, takeBackAll } from "./staff-command.ts";
 
 /** Why an order cannot have been paid in this way. */

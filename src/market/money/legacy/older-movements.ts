@@ -6,8 +6,7 @@
 import { eventsOfKind, type OrderEvent } from "../../tables/order-events.ts";
 import type { OrderHistory, OrderState } from "../../tables/rows.ts";
 import { sum } from "../allocation/line-shares.ts";
-import type { BookStep } from "../book.ts";
-import type { Movement } from "../movements.ts";
+import type { BookStep, Movement } from "../book-step.ts";
 import {
   bookEventsOf,
   chargedAmount,

@@ -4,7 +4,7 @@
  */
 import type Database from "better-sqlite3";
 import type { JournalRow } from "../../../market/changes/change.ts";
-import { isPayment } from "../../../market/money/movements.ts";
+import { isPayment } from "../../../market/money/book/movements.ts";
 import { moneyEventKinds } from "../../../market/money/purchase.ts";
 import type { BookChange } from "../../../market/tables/book-change.ts";
 import { refundFinder } from "./refund-finder.ts";

@@ -6,7 +6,7 @@
  */
 import type Database from "better-sqlite3";
 import { hash128 } from "../../../lib/hash128.ts";
-import { namedDigestsOf } from "../../../market/money/movements.ts";
+import { namedDigestsOf } from "../../../market/money/book/movements.ts";
 import { currentDigest, referenceDigest, referencesByDigest } from "../../../market/money/order-payment.ts";
 import { sharersMax } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";

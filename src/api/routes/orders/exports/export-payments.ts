@@ -7,12 +7,8 @@ import { setImmediate } from "node:timers/promises";
 import { refundReference } from "../../../../market/changes/shown-order.ts";
 import { sum } from "../../../../market/money/allocation/line-shares.ts";
 import { collectedTaxes, type TaxWithBase } from "../../../../market/money/allocation/taxable-amounts.ts";
-import {
-  type Movement,
-  outsideMovementsOf,
-  receivedOutside,
-  total,
-} from "../../../../market/money/movements.ts";
+import { outsideMovementsOf, receivedOutside, total } from "../../../../market/money/book/movements.ts";
+import type { Movement } from "../../../../market/money/book-step.ts";
 import { grandTotal, type RefundStep, refundSteps } from "../../../../market/money/order-amounts.ts";
 import { currentReference, statedWay } from "../../../../market/money/order-payment.ts";
 import {

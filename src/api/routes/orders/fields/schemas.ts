@@ -2,7 +2,7 @@
 
 import { type OrderNumber, orderNumber } from "../../../../lib/units.ts";
 import { fulfillmentStates } from "../../../../market/changes/order-units.ts";
-import { debtors } from "../../../../market/money/balance.ts";
+import { debtors } from "../../../../market/money/book/balance.ts";
 import { stops } from "../../../../market/tables/book-change.ts";
 import { adjustmentKinds, adjustmentTargets } from "../../../../market/tables/order-details.ts";
 import { paymentWays, refundableParts } from "../../../../market/tables/order-events.ts";

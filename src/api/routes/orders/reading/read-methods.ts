@@ -1,7 +1,8 @@
 /** The method and the bank's reference of a movement outside the provider are in the journal, with its command's actor. */
 import type { OrderNumber } from "../../../../lib/units.ts";
 import { describedMovement, findActor } from "../../../../market/changes/actor.ts";
-import { isOutside, type Movement } from "../../../../market/money/movements.ts";
+import { isOutside } from "../../../../market/money/book/movements.ts";
+import type { Movement } from "../../../../market/money/book-step.ts";
 import type { Method } from "../../../../market/tables/book-change.ts";
 import { requestLimits } from "../../../../market/values/request-limits.ts";
 import type { TableReads } from "../../../http/exports/table-reads.ts";

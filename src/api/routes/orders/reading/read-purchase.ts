@@ -2,7 +2,7 @@
 import type { OrderNumber } from "../../../../lib/units.ts";
 import { changesAsOf } from "../../../../market/changes/order-changes.ts";
 import { refusedPaymentKey } from "../../../../market/changes/refused-payment.ts";
-import { type Book, bookOf, type Purchase, paymentDigestsOf } from "../../../../market/money/book.ts";
+import { type Book, bookOf, type Purchase, paymentDigestsOf } from "../../../../market/money/book/book.ts";
 import {
   collectPurchase,
   numbersOf,

@@ -1,6 +1,6 @@
 /** Reads what is unpaid of orders, for the report, the exports and the packers. An ordinary order costs no read. */
 import type { OrderNumber } from "../../../../lib/units.ts";
-import { balanceOf, unpaidByOrder } from "../../../../market/money/balance.ts";
+import { balanceOf, unpaidByOrder } from "../../../../market/money/book/balance.ts";
 import { uncollectedAmount } from "../../../../market/money/order-payment.ts";
 import { numbersOf } from "../../../../market/money/purchase.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";

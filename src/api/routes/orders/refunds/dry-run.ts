@@ -8,7 +8,7 @@ import { type Decision, requiredRules } from "../../../../app/schema.ts";
 import { assert, present } from "../../../../lib/assert.ts";
 import { type OrderNumber, position } from "../../../../lib/units.ts";
 import type { MarketDefinition } from "../../../../market/definition/definition.ts";
-import { balanceOf } from "../../../../market/money/balance.ts";
+import { balanceOf } from "../../../../market/money/book/balance.ts";
 import type { PurchaseOrders } from "../../../../market/money/purchase.ts";
 import { linePartsOf } from "../../../../market/tables/order-line.ts";
 import type { RequestId } from "../../../../market/values/request-id.ts";

@@ -1,7 +1,7 @@
 /** Looks up the purchase of the order in a request's path, because the rules can read only the orders that a command lists. */
-import type { PurchaseContext } from "../../../../features/orders/money/purchase-command.ts";
+import type { PurchaseContext } from "../../../../features/orders/purchase-command.ts";
 import type { OrderNumber } from "../../../../lib/units.ts";
-import type { Purchase } from "../../../../market/money/book.ts";
+import type { Purchase } from "../../../../market/money/book/book.ts";
 import { numbersOf } from "../../../../market/money/purchase.ts";
 import { TableReads } from "../../../http/exports/table-reads.ts";
 import { failureResponder } from "../../../http/handler-failure.ts";

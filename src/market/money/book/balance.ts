@@ -1,11 +1,11 @@
 /** Says who owes whom, and who may pay. Replies, lists, reports and the back office show this, and compute nothing else. */
-import type { OrderNumber } from "../../lib/units.ts";
-import type { Stop } from "../tables/book-change.ts";
-import { stops } from "../tables/book-change.ts";
-import type { OrderState } from "../tables/rows.ts";
+import type { OrderNumber } from "../../../lib/units.ts";
+import type { Stop } from "../../tables/book-change.ts";
+import { stops } from "../../tables/book-change.ts";
+import type { OrderState } from "../../tables/rows.ts";
+import { uncollectedAmount } from "../order-payment.ts";
 import { type Book, heldByProvider } from "./book.ts";
 import { total } from "./movements.ts";
-import { uncollectedAmount } from "./order-payment.ts";
 
 export const debtors = ["buyer", "shop", "nobody"] as const;
 
@@ -23,8 +23,7 @@ export interface Balance {
 }
 
 /** Under any other stop, the sum itself is in doubt. */
-export const allowsPayingByHand = (stop: Stop | undefined): boolean =>
-  stop === "failed" || stop === "overpaid";
+const allowsPayingByHand = (stop: Stop | undefined): boolean => stop === "failed" || stop === "overpaid";
 
 export function balanceOf(book: Book): Balance {
   const { debtMinor, stop, standing, isReadable } = book;

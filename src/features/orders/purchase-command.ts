@@ -1,17 +1,17 @@
 /** What the commands about a purchase's money share. The rules can read only the orders that a command lists. */
-import { present } from "../../../lib/assert.ts";
-import { type CodecValue, flag, list, optional, record, varint } from "../../../lib/codec.ts";
-import type { OrderNumber } from "../../../lib/units.ts";
-import { affectsNoItems, excludeFromRetryHash } from "../../../market/core/command.ts";
-import { type Book, bookOf, type Purchase } from "../../../market/money/book.ts";
-import { gatherPurchase, purchaseOrdersMax, purchaseVersion } from "../../../market/money/purchase.ts";
-import { hasOrder } from "../../../market/state/order-numbers.ts";
-import { refusal } from "../../../market/state/reply.ts";
-import { loadOrderState, type Transaction } from "../../../market/state/transaction.ts";
-import type { OrderState } from "../../../market/tables/rows.ts";
-import { unknownLinesWork } from "../../../market/values/work.ts";
-import { recordedFactsSince } from "../../../market/versions.ts";
-import { missingOrCancelledRefusals, orderStateReply, toOrderStateReply, tooManyEvents } from "../replies.ts";
+import { present } from "../../lib/assert.ts";
+import { type CodecValue, flag, list, optional, record, varint } from "../../lib/codec.ts";
+import type { OrderNumber } from "../../lib/units.ts";
+import { affectsNoItems, excludeFromRetryHash } from "../../market/core/command.ts";
+import { type Book, bookOf, type Purchase } from "../../market/money/book/book.ts";
+import { gatherPurchase, purchaseOrdersMax, purchaseVersion } from "../../market/money/purchase.ts";
+import { hasOrder } from "../../market/state/order-numbers.ts";
+import { refusal } from "../../market/state/reply.ts";
+import { loadOrderState, type Transaction } from "../../market/state/transaction.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { unknownLinesWork } from "../../market/values/work.ts";
+import { recordedFactsSince } from "../../market/versions.ts";
+import { missingOrCancelledRefusals, orderStateReply, toOrderStateReply, tooManyEvents } from "./replies.ts";
 
 export const purchaseOrders = list(varint<OrderNumber>(), 0, purchaseOrdersMax, "a number of orders");
 

@@ -2,24 +2,24 @@
  * A purchase's *book*: its charge, its movements of money, and whether a person must look before more money leaves. The
  * debt is the charge less the movements that have not failed. docs/build/payouts.md explains the terms.
  */
-import { present } from "../../lib/assert.ts";
-import { type BookChange, type MovementRow, type Stop, stops } from "../tables/book-change.ts";
-import { eventsOfKind } from "../tables/order-events.ts";
-import type { Mutable, OrderState } from "../tables/rows.ts";
-import { olderStepsOf } from "./legacy/older-movements.ts";
+import { present } from "../../../lib/assert.ts";
+import { type MovementRow, type Stop, stops } from "../../tables/book-change.ts";
+import { eventsOfKind } from "../../tables/order-events.ts";
+import type { Mutable, OrderState } from "../../tables/rows.ts";
+import type { BookStep, Movement } from "../book-step.ts";
+import { olderStepsOf } from "../legacy/older-movements.ts";
+import { grandTotal, refundSteps } from "../order-amounts.ts";
+import { bookEventsOf, referencesByDigest } from "../order-payment.ts";
+import { type PurchaseOrders, parentOf, purchaseOrdersMax } from "../purchase.ts";
 import {
   firstPaymentOf,
   impliedMovementsOf,
   isAtProvider,
   isOutside,
   isPayment,
-  type Movement,
   movementsIn,
   total,
 } from "./movements.ts";
-import { grandTotal, refundSteps } from "./order-amounts.ts";
-import { bookEventsOf, referencesByDigest } from "./order-payment.ts";
-import { type PurchaseOrders, parentOf, purchaseOrdersMax } from "./purchase.ts";
 
 /** A purchase's orders, and the facts about it that are not in them. */
 export interface Purchase extends PurchaseOrders {
@@ -56,15 +56,6 @@ export interface Book {
   readonly references: ReadonlyMap<number | undefined, string>;
   /** Whether a program can look up all payments: none is assumed, erased, or unknown to the provider. */
   readonly isReadable: boolean;
-}
-
-/** What one record changes. Several can have the same position. */
-export interface BookStep extends Omit<BookChange, "movements"> {
-  readonly position: number;
-  readonly at?: number;
-  readonly chargeMinor?: number;
-  readonly movements?: readonly Movement[];
-  readonly cause?: "copy" | "erasure" | "restore";
 }
 
 function stepsOf(purchase: Purchase): readonly BookStep[] {

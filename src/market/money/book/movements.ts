@@ -2,13 +2,14 @@
  * Lists the movements of money that one order's records hold. A short form, such as a refund with `paidElsewhere`, is not
  * stored as a movement. Its id therefore comes from the order's number, which a restore keeps.
  */
-import type { OrderNumber } from "../../lib/units.ts";
-import type { BookChange, MovementRow } from "../tables/book-change.ts";
-import { eventsOfKind, type OrderEvent } from "../tables/order-events.ts";
-import type { OrderHistory } from "../tables/rows.ts";
-import { sum } from "./allocation/line-shares.ts";
-import { olderMovementsOf } from "./legacy/older-movements.ts";
-import { refundSteps } from "./order-amounts.ts";
+
+import type { BookChange, MovementRow } from "../../tables/book-change.ts";
+import { eventsOfKind, type OrderEvent } from "../../tables/order-events.ts";
+import type { OrderHistory } from "../../tables/rows.ts";
+import { sum } from "../allocation/line-shares.ts";
+import type { Movement } from "../book-step.ts";
+import { olderMovementsOf } from "../legacy/older-movements.ts";
+import { refundSteps } from "../order-amounts.ts";
 import {
   bookEventsOf,
   chargedAmount,
@@ -18,19 +19,7 @@ import {
   statedAmount,
   statedWay,
   uncollectedAmount,
-} from "./order-payment.ts";
-
-export interface Movement extends MovementRow {
-  readonly order: OrderNumber;
-  readonly position: number;
-  readonly at: number;
-  /** The refund whose `paidElsewhere` this movement is. */
-  readonly refundId?: number;
-  /** The movement whose method applies if the command's actor names none. */
-  readonly methodOf?: string | undefined;
-  /** Set for an older release's correction by amount, which does not say what it takes back. */
-  readonly corrects?: "amount" | "method";
-}
+} from "../order-payment.ts";
 
 export const total = (movements: readonly Pick<Movement, "amountMinor">[]): number =>
   sum(movements.map(({ amountMinor }) => amountMinor));

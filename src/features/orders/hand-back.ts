@@ -1,10 +1,10 @@
 /** Guards the short forms that pay money out: a refund, return, cancellation, correction or exchange that is paid elsewhere. */
-import { choice, varint } from "../../../lib/codec.ts";
-import { balanceOf } from "../../../market/money/balance.ts";
-import { bookOf, isProviderRefund } from "../../../market/money/book.ts";
-import { total } from "../../../market/money/movements.ts";
-import { refusal } from "../../../market/state/reply.ts";
-import type { Transaction } from "../../../market/state/transaction.ts";
+import { choice, varint } from "../../lib/codec.ts";
+import { balanceOf } from "../../market/money/book/balance.ts";
+import { bookOf, isProviderRefund } from "../../market/money/book/book.ts";
+import { total } from "../../market/money/book/movements.ts";
+import { refusal } from "../../market/state/reply.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
 import { loadPurchase, type PurchaseRequest, purchaseChanged } from "./purchase-command.ts";
 
 /** Only older commands give `exceeds-movements` and `unknown-balance`. */
