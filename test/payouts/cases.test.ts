@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { TableReads } from "../../src/api/http/exports/table-reads.ts";
-import { BazaarClient, type CashBookRow, type Movement, type Purchase } from "../../src/client/index.ts";
+import { BazaarClient, type CashBookRow, type Purchase } from "../../src/client/index.ts";
 import { longTest } from "../../src/lib/depth.test-support.ts";
 import { shopFor } from "../../src/processes/frontend/test-support/shop.test-support.ts";
 import { dayMs, type Fate, sum } from "./mock-provider.ts";
@@ -121,7 +121,7 @@ test("marking 5.00 as refunded says what staff have refunded, with a review and 
 
 test("staff take back an entry by choosing it, so its own account loses the money", async (t) => {
   const { shop, ok, purchase, move, gains } = await sell(t, 2_500, paidInCash);
-  const newest = async () => ((await purchase()).movements.at(-1) as Movement).id;
+  const newest = async () => (await purchase()).movements.at(-1)?.id;
   await move({ takesBack: await newest(), method: "bank", amountMinor: 2_500 });
   assert.deepEqual(await gains(), { cash: 0, bank: 2_500 });
   await ok("POST /orders/0/payment", { paid: "unpaid" });

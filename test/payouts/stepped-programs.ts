@@ -1,6 +1,7 @@
 /** Runs the real `payOut` in steps, so that a history can pause it, crash it, and delay its requests to the provider. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import type { PurchaseResult } from "../../src/client/order-types.ts";
 import { type PayoutMarket, payOut } from "../../src/client/pay-out.ts";
 import type { PaymentProvider } from "../../src/client/payout-types.ts";
 import type { Answer, Fate, RefundRequest } from "./mock-provider.ts";
@@ -91,7 +92,8 @@ export class SteppedPrograms {
         : { kind: action === "copy" ? "copied" : "recorded", ...data };
     };
     const market: PayoutMarket = {
-      purchase: async () => ({ kind: "found", purchase: await shop.ok("GET /orders/0/purchase") }),
+      purchase: async () =>
+        ({ kind: "found", purchase: await shop.ok("GET /orders/0/purchase") }) as PurchaseResult,
       async copy(body) {
         const result = await post("copy", body);
         if (result.kind === "copied" && round.isComplete && !books.isErased) books.copied = round.state;
