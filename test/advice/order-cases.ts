@@ -80,7 +80,7 @@ export const orderCases: Cases = {
     await a.retry();
   },
   "purchase-changed on refunds|return|cancel|exchange|refusal":
-    "It takes an exchange between the front-end's look-up of the purchase and its command.",
+    "It takes an exchange between each of the front-end's look-ups of the purchase and its command.",
   "movement-refused on movements": corrected(
     () => ({ amountMinor: 401 }),
     /record a movement with "(\w+)": true/,

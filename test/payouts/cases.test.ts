@@ -262,7 +262,7 @@ longTest("a purchase of more than 200 orders is not paid out", async (t) => {
   for (let order = 0; order < 200; order++)
     await ok(`POST /orders/${order}/exchange`, { return: lines, lines: [{ name: "cup", quantity: 1 }] });
   await payOut();
-  assert.partialDeepStrictEqual(await purchase(), { missingOrders: [200], balance: { unverified: true } });
+  assert.partialDeepStrictEqual(await purchase(), { missingOrders: [200], balance: { stop: "unchecked" } });
   assert.deepEqual(provider.refunds, []);
 });
 

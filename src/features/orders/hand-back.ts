@@ -47,7 +47,7 @@ export function checkHandBack(
 ) {
   if (request.context === undefined || outMinor <= 0) return undefined;
   const purchase = loadPurchase(transaction, request);
-  if (purchase.reason !== undefined) return { reason: "purchase-changed" } as const;
+  if (purchase.reason !== undefined) return purchase;
   const book = bookOf(purchase);
   const receivedMinor = total(book.standing.filter(({ method }) => method !== "written-off"));
   if (outMinor > receivedMinor) return refuse("exceeds-received", receivedMinor);

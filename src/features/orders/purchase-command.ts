@@ -1,12 +1,12 @@
 /** What the commands about a purchase's money share. The rules can read only the orders that a command lists. */
 import { present } from "../../lib/assert.ts";
-import { type CodecValue, flag, list, optional, record, varint } from "../../lib/codec.ts";
+import { type CodecValue, constant, flag, list, optional, record, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { affectsNoItems, excludeFromRetryHash } from "../../market/core/command.ts";
 import { type Book, bookOf, type Purchase } from "../../market/money/book/book.ts";
 import { gatherPurchase, purchaseOrdersMax, purchaseVersion } from "../../market/money/purchase.ts";
 import { hasOrder } from "../../market/state/order-numbers.ts";
-import { refusal } from "../../market/state/reply.ts";
+import { asTransient, extendedRefusal, refusal } from "../../market/state/reply.ts";
 import { loadOrderState, type Transaction } from "../../market/state/transaction.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
@@ -44,7 +44,11 @@ export const loadsPurchase = ({ order, context }: PurchaseRequest) => ({
   orders: [order, ...(context?.orders.filter((number) => number !== order) ?? [])],
 });
 
-export const purchaseChanged = refusal("purchase-changed", 72, {});
+/** With `hasUnlistedOrder`, an exchange has overtaken the front-end's look-up, and the front-end sends the request again. */
+export const purchaseChanged = asTransient(
+  extendedRefusal(refusal("purchase-changed", 72, {}), 80, { hasUnlistedOrder: optional(1, constant(true)) }),
+  ({ hasUnlistedOrder }) => hasUnlistedOrder === true,
+);
 
 export const purchaseCommandDefaults = {
   since: recordedFactsSince,
@@ -72,8 +76,8 @@ export function loadPurchase(transaction: Transaction, request: PurchaseRequest)
     return undefined;
   });
   const version = purchaseVersion(purchase.states);
-  if (isStale || (request.purchaseVersion ?? version) !== version)
-    return { reason: "purchase-changed" } as const;
+  if ((request.purchaseVersion ?? version) !== version) return { reason: "purchase-changed" } as const;
+  if (isStale) return { reason: "purchase-changed", hasUnlistedOrder: true } as const;
   return { ...purchase, isShared: context?.isShared === true, restoredAt: context?.restoredAt, named };
 }
 

@@ -1,6 +1,8 @@
 /** What staff can enter into a purchase's book. test/payouts draws whole histories. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { idempotencyKeyId, named } from "../../../app/fixture.test-support.ts";
+import { type Command, decodeCommand, encodeCommand } from "../../../app/schema.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { moneyShop } from "./money-shop.test-support.ts";
 
@@ -164,6 +166,34 @@ test("a retry records no second movement, and another method under its key is re
   await refused("idempotency-key-reused", path, { amountMinor: 30, method: "bank" }, key);
   await refused("purchase-changed", path, { ...cash(30), version: 1 });
   assert.deepEqual(await cashBook(), ["payment cash 30"]);
+});
+
+test("a movement is recorded although an exchange overtakes it, unless it names a version", async (t) => {
+  const { buy, ok, refused, purchase, world, cashBook } = await moneyShop(t);
+  await buy({ quantity: 2, paid: "unpaid" });
+  const submit = world.market.submit.bind(world.market);
+  let overtakes = 0;
+  t.mock.method(world.market, "submit", (commands: readonly Uint8Array[]) => {
+    if (commands.some((bytes) => decodeCommand(bytes).kind === "record-movement") && overtakes-- > 0) {
+      const exchange = {
+        kind: "exchange",
+        order: 0,
+        returned: { lines, restock: true },
+        shape: "single",
+        lines: [named("Cup", 1)],
+      };
+      submit([
+        encodeCommand({ ...exchange, id: idempotencyKeyId(world.market.position) } as unknown as Command),
+      ]);
+    }
+    return submit(commands);
+  });
+  overtakes = 1;
+  await ok("POST /orders/0/movements", cash(5), { "idempotency-key": "deposit" });
+  const { version, orders } = await purchase();
+  overtakes = 1;
+  await refused("purchase-changed", "POST /orders/0/movements", { ...cash(5), version });
+  assert.deepEqual([orders, await cashBook()], [[0, 1], ["payment cash 5"]]);
 });
 
 test("the feed shows only money outside the provider as `money-moved`, and an erasure removes only references", async (t) => {

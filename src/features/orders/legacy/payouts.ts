@@ -77,7 +77,7 @@ export const olderCommandDefaults = {
 export function loadOlderPurchase(transaction: Transaction, request: PurchaseRequest) {
   const found = loadPurchase(transaction, { ...request, context: { orders: request.purchase } });
   const hasBook = found.reason === undefined && found.states.some((state) => bookEventsOf(state).length > 0);
-  return hasBook ? ({ reason: "purchase-changed" } as const) : found;
+  return hasBook || found.reason === "purchase-changed" ? ({ reason: "purchase-changed" } as const) : found;
 }
 
 /** Refuses a statement that would count a movement's money again, because a payout program would refund the excess. */

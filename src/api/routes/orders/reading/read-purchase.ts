@@ -31,10 +31,10 @@ export const readOrdersOfPurchase = (
 /** Finds up to `sharersMax` orders of other purchases that name a payment of this one, oldest first. */
 async function readSharers(
   reads: TableReads,
-  { states }: PurchaseOrders,
+  { states, missingOrders }: PurchaseOrders,
   book: Book,
 ): Promise<readonly OrderNumber[]> {
-  const [own, sharers] = [numbersOf(states), new Set<OrderNumber>()];
+  const [own, sharers] = [[...numbersOf(states), ...missingOrders], new Set<OrderNumber>()];
   for (const digest of paymentDigestsOf(book)) {
     const reference = book.references.get(digest);
     if (reference === undefined && reads.rulesVersion < recordedFactsSince) continue;

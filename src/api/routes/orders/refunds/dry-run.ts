@@ -36,7 +36,7 @@ import {
 } from "../../../http/route.ts";
 import { parameter, queryBoolean } from "../../../http/schemas/url.ts";
 import { refusalToProblem, renderResult } from "../../../http/writes/change-result.ts";
-import { viewContextForCaller } from "../../../http/writes/submit-change.ts";
+import { type AnswerOptions, viewContextForCaller } from "../../../http/writes/submit-change.ts";
 import { readBook, readOrdersOfPurchase } from "../reading/read-purchase.ts";
 
 export const dryRunQuery = {
@@ -138,9 +138,9 @@ async function answerDryRun(call: DryRunCall, command: OrderChange | Sale): Prom
   return respond(http, 200, renderResult(view, { reply }, fields), headers);
 }
 
-export function submitOrDryRun(call: DryRunCall, command: OrderChange | Sale): void {
+export function submitOrDryRun(call: DryRunCall, command: DryRunCommand, options?: AnswerOptions): void {
   if (!call.query.dryRun)
-    return submit(call, command, { note: call.body.note, movement: call.body.movement });
+    return submit(call, command, { ...options, note: call.body.note, movement: call.body.movement });
   const { http } = call;
   assert(http instanceof NodeHttpContext, "a URL with a query is never served on the fast path");
   return void answerDryRun(call, command).catch(failureResponder({ ...call, http }, unreadable));

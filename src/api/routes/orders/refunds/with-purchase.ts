@@ -29,14 +29,31 @@ export const contextOf = ({ states, isShared = false, restoredAt }: Purchase): P
 type MoneyCall<Body> = Call<OrderNumber, { readonly dryRun?: boolean }, Body & StaffEntries>;
 type MoneyCommand = Exclude<DryRunCommand, { readonly kind: "place" }>;
 
+const lookUpsMax = 5;
+
+/** Looks the purchase up again if an exchange has overtaken the look-up. A request with a version is refused then. */
+function submitWithContext(call: MoneyCall<unknown>, command: MoneyCommand, lookUps = 1): void {
+  const mayRepeat = !("purchaseVersion" in command) && lookUps < lookUpsMax;
+  withPurchase(call, (purchase) =>
+    submitOrDryRun(
+      call,
+      { ...command, context: contextOf(purchase) },
+      {
+        followUp: ({ reason }) =>
+          reason === "purchase-changed" && mayRepeat
+            ? () => submitWithContext(call, command, lookUps + 1)
+            : undefined,
+      },
+    ),
+  );
+}
+
 /** A short form needs its purchase only if money leaves the till or the bank. So a card refund loads one order. */
 export function submitShortForm(
   call: MoneyCall<unknown>,
   command: MoneyCommand & { readonly paidElsewhere?: boolean },
 ): void {
-  if (command.paidElsewhere)
-    withPurchase(call, (purchase) => submitOrDryRun(call, { ...command, context: contextOf(purchase) }));
-  else submitOrDryRun(call, command);
+  (command.paidElsewhere ? submitWithContext : submitOrDryRun)(call, command);
 }
 
 /** Submits the body's fields as a command of this kind. */
@@ -55,7 +72,5 @@ export function submitMoneyChange<Kind extends MoneyCommand["kind"]>(
     order: call.parameter,
     ...(version !== undefined && { purchaseVersion: version }),
   };
-  withPurchase(call, (purchase) =>
-    submitOrDryRun(call, { ...command, context: contextOf(purchase) } as MoneyCommand),
-  );
+  submitWithContext(call, command as unknown as MoneyCommand);
 }
