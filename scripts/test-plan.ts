@@ -238,6 +238,9 @@ export const slowestFiles: readonly string[] = [
   "test/processes/access/proxies.test.ts",
   "test/processes/faults/torture.test.ts",
   "test/operators/histories.test.ts",
+  "test/payouts/histories.test.ts",
+  "test/payouts/mutants.test.ts",
+  "test/older-money/histories.test.ts",
   "test/processes/command-line/refusals.test.ts",
   "test/operators/served-histories.test.ts",
 ];

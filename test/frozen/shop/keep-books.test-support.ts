@@ -3,8 +3,8 @@ import { named } from "../../../src/app/fixture.test-support.ts";
 import { claimKey, type ProviderPayment } from "../../../src/features/orders/money/copy-provider.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { type OrderNumber, position } from "../../../src/lib/units.ts";
-import { bookOf, paymentDigestsOf } from "../../../src/market/money/book.ts";
-import { total } from "../../../src/market/money/movements.ts";
+import { bookOf, paymentDigestsOf } from "../../../src/market/money/book/book.ts";
+import { total } from "../../../src/market/money/book/movements.ts";
 import { purchaseVersion } from "../../../src/market/money/purchase.ts";
 import { drawPaymentId, drawRevision, ordersOfPurchase } from "./draw-payments.test-support.ts";
 import type { HistoryWriter } from "./history-writer.test-support.ts";
@@ -91,7 +91,7 @@ const payOut: Step = (shop, order) => {
   const claim = reply?.kind === "copied" ? reply.claim : undefined;
   if (claim === undefined) return;
   const { id, attempt, amountMinor, payment, keyCount } = claim;
-  const state = shop.pick(["done", "done", "pending", "failed", "refused", "lost"]);
+  const state = shop.pick(["done", "done", "pending", "failed", "refused", "refused", "refused", "lost"]);
   if (state === "refused")
     shop.send({ kind: "refuse-claim", ...namePurchase(shop, order), claim: id, attempt });
   if (state === "refused" || state === "lost") return;
