@@ -63,12 +63,15 @@ export function createBookkeeper(
   const providerPayments = new Map<string, ProviderPayment>();
 
   async function statePayment(number: number): Promise<void> {
-    const [statement, { balance }] = [schedule.pick(statements), await readChecked(number)];
+    const [statement, { balance, payments }] = [schedule.pick(statements), await readChecked(number)];
     const { totalMinor, grandTotalMinor = totalMinor, exchange } = await read(`/orders/${number}`);
     const chargeMinor: number = exchange?.differenceMinor ?? grandTotalMinor;
     const { status, error } = await post(number, "payment", statement);
+    const isPartlyPaid =
+      balance.owedBy === "buyer" ||
+      payments.some(({ order, paid }) => paid === "unpaid" || stated.get(order)?.amountMinor !== undefined);
     // A negative difference that is paid elsewhere hands money back, which the shop may not have.
-    const mayBeRefused = error?.obstacle === "further-payment" ? balance.owedBy === "buyer" : chargeMinor < 0;
+    const mayBeRefused = error?.obstacle === "further-payment" ? isPartlyPaid : chargeMinor < 0;
     if (error?.reason === "movement-refused" && mayBeRefused) return;
     const exceedsCharge = statement.amountMinor !== undefined && statement.amountMinor > chargeMinor;
     assertMatchesModel(
