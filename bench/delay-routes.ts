@@ -126,20 +126,21 @@ const orderCases = [
   busiestOrderCase("GET /orders/:number"),
   busiestOrderCase("GET /orders/:number/history"),
   busiestOrderCase("GET /orders/:number/purchase"),
-  requestCase("GET /purchases", "with unconfirmed refunds", () => ({ query: "unconfirmed=true&limit=1000" })),
+  requestCase("GET /purchases", "with unconfirmed refunds", () => ({ query: "limit=1000" })),
   busiestOrderCase("POST /orders/:number/payment", { paid: "elsewhere", note: "in cash" }),
   busiestOrderCase("POST /orders/:number/movements", {
     amountMinor: 1,
     method: "bank",
-    formerMethod: "cash",
+    overpaid: true,
   }),
-  ...Object.entries({ outcome: { outcome: "failed", amountMinor: 1 }, settle: {} }).map(([path, fields]) =>
+  ...Object.entries({ copy: { payments: [] }, resume: {}, settle: {} }).map(([path, fields]) =>
     requestCase(`POST /orders/:number/purchase/${path}`, "1,000 parts, 400 events", async (shop) => {
       const at = await shop.busiestOrder();
       const { version } = await shop.data<Data>(`GET /orders/${at}/purchase`);
       return { at, body: { version, ...fields } };
     }),
   ),
+  busiestOrderCase("POST /orders/:number/purchase/refusal", { claim: "m1.0", attempt: 1 }),
   busiestOrderCase("GET /to-ship/:number"),
   busiestOrderCase("PATCH /orders/:number", { metadata: fullMetadata("d") }),
   busiestOrderCase("POST /orders/:number/refunds", { refundMinor: 100 }),

@@ -77,8 +77,12 @@ const adjustments = [
 async function refund(shop: Shop, order: number): Promise<void> {
   const amountMinor = 300;
   await shop.text(`POST /orders/${order}/refunds`, { refundMinor: amountMinor });
-  const { version } = await shop.data(`GET /orders/${order}/purchase`);
-  await shop.text(`POST /orders/${order}/purchase/outcome`, { version, outcome: "settled", amountMinor });
+  const { version, movements } = await shop.data(`GET /orders/${order}/purchase`);
+  // An earlier release may fill the shop, and has no movements at the provider.
+  if (movements)
+    await shop.text(`POST /orders/${order}/movements`, { amountMinor: -amountMinor, method: "provider" });
+  else
+    await shop.text(`POST /orders/${order}/purchase/outcome`, { version, outcome: "settled", amountMinor });
 }
 
 /** Returns the numbers of the day's orders. Single requests are quicker than batches and imports, which the market paces. */

@@ -18,7 +18,6 @@ const oldDay = "since={oldDay}&until={oldDayEnd}";
 /** The staff's daily reads that took seconds in release 1.0. They must be `speedUpMin` times as fast, also in their first round. */
 export const dailyReads: readonly string[] = [
   "GET /purchases",
-  "GET /purchases?unpaid=true",
   "GET /orders?payments=true&format=csv&since={today}",
   `GET /orders?payments=true&format=csv&${oldDay}`,
   `GET /orders?breakdown=taxes&payments=true&format=csv&${oldDay}`,

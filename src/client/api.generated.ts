@@ -3030,7 +3030,7 @@ export interface components {
             /** @description Wait for a state at or beyond this position. */
             readonly atLeast?: number;
             /**
-             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. Exports of `GET /purchases` and `GET /items` cannot be filtered, and a key with the scope `stock` may request the latter too.
+             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes`, `GET /purchases` and the cash book accept only a period. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
              * @enum {string}
              */
             readonly format?: "csv" | "jsonl";
@@ -3107,7 +3107,7 @@ export interface components {
             /** @description Wait for a state at or beyond this position. */
             readonly atLeast?: number;
             /**
-             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. Exports of `GET /purchases` and `GET /items` cannot be filtered, and a key with the scope `stock` may request the latter too.
+             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes`, `GET /purchases` and the cash book accept only a period. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
              * @enum {string}
              */
             readonly format?: "csv" | "jsonl";
@@ -3162,12 +3162,28 @@ export interface components {
             /** @description Seconds to wait for the next change if there is none. */
             readonly wait?: number;
             /**
-             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. Exports of `GET /purchases` and `GET /items` cannot be filtered, and a key with the scope `stock` may request the latter too.
+             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes`, `GET /purchases` and the cash book accept only a period. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
              * @enum {string}
              */
             readonly format?: "csv" | "jsonl";
         };
         readonly PurchasesQuery: {
+            /** @description The period's first day, such as 2027-03-01. */
+            readonly from?: string;
+            /** @description The period's last day, which is included. */
+            readonly to?: string;
+            /** @description The IANA name of the zone in which days begin, and in which a CSV export writes its times, such as Europe/Berlin; by default UTC. */
+            readonly timeZone?: string;
+            /**
+             * Format: date-time
+             * @description In place of `from`: only what happened at this time or later.
+             */
+            readonly since?: string;
+            /**
+             * Format: date-time
+             * @description In place of `to`: only what happened before this time.
+             */
+            readonly until?: string;
             /**
              * @description With `format=csv`: `comma` writes amounts with a decimal comma, and semicolons between the cells.
              * @enum {string}
@@ -3175,8 +3191,6 @@ export interface components {
             readonly decimal?: "comma" | "point";
             /** @description If true, the CSV export has texts as they were typed. Otherwise, Bazaar puts an apostrophe before a leading `=`, `+`, `-` or `@`, so that spreadsheets do not run a buyer's text as a formula. Never open a raw export in a spreadsheet. */
             readonly raw?: boolean;
-            /** @description The IANA name of the zone in which days begin, and in which a CSV export writes its times, such as Europe/Berlin; by default UTC. */
-            readonly timeZone?: string;
             /** @description Only the results for this customer. */
             readonly customer?: string;
             /** @description Only the purchase of this order. */
@@ -3186,7 +3200,7 @@ export interface components {
             /** @description The maximum number of results; by default 100. */
             readonly limit?: number;
             /**
-             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. Exports of `GET /purchases` and `GET /items` cannot be filtered, and a key with the scope `stock` may request the latter too.
+             * @description Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes`, `GET /purchases` and the cash book accept only a period. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.
              * @enum {string}
              */
             readonly format?: "csv" | "jsonl";

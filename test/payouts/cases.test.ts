@@ -266,14 +266,19 @@ longTest("a purchase of more than 200 orders is not paid out", async (t) => {
   assert.deepEqual(provider.refunds, []);
 });
 
-test("the credit of an exchange whose order a restore has dropped is not paid out", async (t) => {
+test("the credit of an exchange whose order a restore has dropped is not paid out, even after a look", async (t) => {
   const { shop, ok, provider, listed, payOut } = await sell(t, 2_500, "card");
   const pointMs = shop.markRestorePoint();
   await ok("POST /orders/0/exchange", { return: lines, lines: [{ name: "cup", quantity: 1 }] });
   shop.wait(dayMs);
   await shop.restore(pointMs, "carried");
+  const end = async (action: string) =>
+    ok(`POST /orders/0/purchase/${action}`, { version: (await ok("GET /orders/0/purchase")).version });
+  await end("resume");
   await payOut();
   assert.deepEqual([provider.refunds, await listed()], [[], [[0, "unchecked", 2_500]]]);
+  await end("settle");
+  assert.deepEqual(await listed(), []);
 });
 
 test("the client previews refunds, lists debts, and ends none by a smaller refund", async (t) => {

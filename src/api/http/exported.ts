@@ -12,7 +12,7 @@ import { string } from "./schemas/replies.ts";
 import { createQueryParser, parameter, queryBoolean } from "./schemas/url.ts";
 
 const formatParameter = parameter(
-  "Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes` and the cash book accept only a period. Exports of `GET /purchases` and `GET /items` cannot be filtered, and a key with the scope `stock` may request the latter too.",
+  "Exports the whole list as a file, instead of one page. This needs the scope `read`. An export of orders accepts all filters, and those of `GET /changes`, `GET /purchases` and the cash book accept only a period. An export of `GET /items` cannot be filtered, and a key with the scope `stock` may request it too.",
   oneOfWords("csv", "jsonl"),
 );
 

@@ -23,7 +23,7 @@ const marker = "ada@example.org";
 /** The fields whose texts name the shop's things, or are one of a few words. */
 const impersonalFields = new Set(
   `access action cause change excludeTypes error foldedName from how id items kind location name of outcome pacing paid
-  product refundCause scopes seedHash settled shape side sku state status title to topic types unit url label method formerMethod`.split(
+  product refundCause scopes seedHash settled shape side sku state status stop title to topic types unit url label method formerMethod`.split(
     /\s+/,
   ),
 );

@@ -20,5 +20,5 @@ export interface BookStep extends Omit<BookChange, "movements"> {
   readonly at?: number;
   readonly chargeMinor?: number;
   readonly movements?: readonly Movement[];
-  readonly cause?: "copy" | "erasure" | "restore";
+  readonly cause?: "copy" | "erasure" | "restore" | "lost-order";
 }

@@ -9,7 +9,7 @@ import {
   signed,
   varint,
 } from "../../lib/codec.ts";
-import { text } from "../values/field-codecs.ts";
+import { personalText } from "../values/field-codecs.ts";
 
 /** How money can move outside the payment provider. The cash book has `unspecified` if the request did not say. */
 export const movementMethods = ["cash", "bank", "chargeback"] as const;
@@ -23,7 +23,8 @@ export const movementStates = ["done", "pending", "failed"] as const;
 export const stops = ["shared", "unchecked", "no-payment", "differs", "failed", "overpaid"] as const;
 export type Stop = (typeof stops)[number];
 
-export const movementId = text("a movement's id");
+/** A request may name any text as an id, so the log does not show it. */
+export const movementId = personalText("a movement's id");
 
 const movementRow = record("a movement", {
   id: movementId,

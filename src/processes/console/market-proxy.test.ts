@@ -13,7 +13,7 @@ test("the console's allowlist includes the calls that the order page makes, and 
     "purchase/settle",
     "fulfillments",
     "fulfillments/cancel",
-    "purchase/outcome",
+    "purchase/resume",
   ])
     assert.ok(isAllowedConsoleCall("POST", `-/orders/7/${action}`, "stocks"), action);
   assert.ok(isAllowedConsoleCall("PATCH", "-/orders/7", "stocks"));

@@ -77,7 +77,7 @@ const truncateHoldIds = (text: string): string => text.replaceAll(/"([0-9a-f]{8}
 export function isAllowedConsoleCall(method: string | undefined, path: string, resource: string): boolean {
   const calls: Readonly<Record<string, string>> = {
     GET: `(${resource}|(-/)?(orders|holds)|-/(items|sales|product-groups|to-ship))(/[^/]+)?|(-/)?changes|-/(caller|sale-warnings|item-defaults|locations|waiting-list(/offers)?|reports/(sales|cash-book)|purchases|orders/\\d+/(history|purchase))|cluster|leader|metrics`,
-    POST: `(${resource}|-/items)(/import)?|(-/)?orders(/batch|/\\d+/(cancel|return|refunds(/correct)?|exchange|payment|movements|purchase/(settle|outcome)|fulfillments(/cancel|/tracking)?))?|holds(/[^/]+/confirm)?|-/(holds/release|to-ship/(import|\\d+/fulfillments(/cancel|/tracking)?)|waiting-list/remove|locations|transfers|sales(/[^/]+/(pause|resume|end))?)`,
+    POST: `(${resource}|-/items)(/import)?|(-/)?orders(/batch|/\\d+/(cancel|return|refunds(/correct)?|exchange|payment|movements|purchase/(settle|resume)|fulfillments(/cancel|/tracking)?))?|holds(/[^/]+/confirm)?|-/(holds/release|to-ship/(import|\\d+/fulfillments(/cancel|/tracking)?)|waiting-list/remove|locations|transfers|sales(/[^/]+/(pause|resume|end))?)`,
     PATCH: `-/(orders/\\d+|waiting-list/offers)|(${resource}|holds|-/(items|sales|product-groups))/[^/]+`,
     DELETE: "(holds|-/waiting-list)/[^/]+",
   };

@@ -110,7 +110,8 @@ test("over random commands, stock adds up at every location, and the change feed
         } = shop.run([command]);
         assert.ok(reply !== undefined);
         assert.deepEqual(decodeReply(encodeReply(reply)), copy.runOne(command));
-        if (reply.kind === "refused") assert.deepEqual(items, []);
+        // A payment that must be refunded ends its hold, which frees the units.
+        if (reply.kind === "refused" && reply.refusal.reason !== "refund-due") assert.deepEqual(items, []);
         else if (movements.some(({ location }) => location !== undefined)) done.add(command.kind);
         const shown = [
           ...rows.journal.flatMap(({ entries }) => entries.flatMap(schema.movements)),

@@ -61,10 +61,28 @@ const refundAdvice: Readonly<Record<"program" | "staff" | "unset", Advice>> = {
 
 /** What staff are to do about the purchase's need, if it has one, and the buttons for that. */
 export function adviceFor(purchase: Purchase, money: Money): Advice | undefined {
-  const { need, balance, cardRefunds = "unset", references, sharedWith } = purchase;
+  const {
+    need,
+    balance,
+    cardRefunds = "unset",
+    references,
+    sharedWith,
+    missingOrders,
+    movements,
+    payments,
+  } = purchase;
+  const isForgiven = movements.some(
+    (row) => row.method === "written-off" && row.amountMinor > 0 && !row.takesBack && !row.takenBackBy,
+  );
   const assumed = assumedPayment(purchase);
   const advice: Readonly<Record<Reason, Advice>> = {
-    shortfall: ["Record the money once you have it.", "record", "settle"],
+    shortfall: [
+      payments.some(({ unpaidMinor }) => unpaidMinor)
+        ? "Record the money once you have it."
+        : "More was paid back than the refunds say. If that was meant, record it with “Refund”, through your provider. Otherwise record the money once you have it back.",
+      "record",
+      "settle",
+    ],
     "exceeds-payments": [
       `Record ${money(balance.byHandMinor ?? 0)} as going out in cash or by bank transfer, and then pay it.`,
       "record",
@@ -84,11 +102,14 @@ export function adviceFor(purchase: Purchase, money: Money): Advice | undefined 
       "looked",
       "settle",
     ],
-    differs: [
-      "Your provider has other amounts than were recorded, so compare the list of money with the provider, the till and the bank, and correct it.",
-      "looked",
-      "settle",
-    ],
+    differs:
+      isForgiven && balance.owedBy === "shop"
+        ? ["This includes money that you never got, so take back the entry “Settled by hand”."]
+        : [
+            "Your provider has other amounts than were recorded, so compare the list of money with the provider, the till and the bank, and correct it.",
+            "looked",
+            "settle",
+          ],
     "no-payment": assumed
       ? [`Say how order #${assumed.order} was paid.`, "record", "settle"]
       : [
@@ -104,7 +125,9 @@ export function adviceFor(purchase: Purchase, money: Money): Advice | undefined 
       "settle",
     ],
     unchecked: [
-      "A restore, a replaced payment or an upgrade has left a doubt, so compare the list of money with your provider, the till and the bank, and record what it lacks.",
+      missingOrders.length > 0
+        ? `A restore has dropped order #${missingOrders[0]} of an exchange, so its credit shows as owed. Record any money that changed hands for it. If the buyer has or gets its goods, settle by hand. Otherwise pay the credit, and record that.`
+        : "A restore, a replaced payment or an upgrade has left a doubt, so compare the list of money with your provider, the till and the bank, and record what it lacks.",
       "record",
       "looked",
       "settle",

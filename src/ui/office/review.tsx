@@ -187,7 +187,12 @@ export async function reviewRefund(
         saved,
         handBack ? [{ ...handBack, ifRevision: saved.revision }] : [],
       );
-      const payment = deposit ? [warning ?? `Now pay ${deposit}. Afterwards:`] : [];
+      const method = kind === "correction" ? undefined : asked.movement?.method;
+      const due =
+        deposit ??
+        ((method === "cash" || method === "bank") &&
+          `${office.money(recorded.refundMinor)} ${handLabels[method]}`);
+      const payment = due ? [warning ?? `Now pay ${due}. Afterwards:`] : [];
       const owed =
         type === "buy"
           ? await readBalanceSentence(office, number)

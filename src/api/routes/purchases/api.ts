@@ -7,7 +7,7 @@ import { referenceDigest } from "../../../market/money/order-payment.ts";
 import { respondCollectedPage } from "../../http/collected-page.ts";
 import { csvStyleParameters, withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { periodParameters } from "../../http/period.ts";
+import { periodParameters, resolvePeriod } from "../../http/period.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import {
@@ -74,16 +74,19 @@ export const api = featureApi({
     withExport(
       route("GET /purchases", {
         summary:
-          "List the purchases in which money is owed, stopped or pending, newest first. A purchase is an order together with its exchanges.",
+          "List the purchases in which money is owed, stopped or pending, newest first. A purchase is an order together with its exchanges, and a period selects it by its first order.",
         allow: allowOperators("read"),
         query: purchaseFilters,
         reply: page(purchaseReply),
-        handle: (call) =>
-          respondCollectedPage(call, "before", (reads) =>
-            searchPurchases(reads, call.query, settingsOf(call)),
-          ),
+        handle(call) {
+          const filter = resolvePeriod(call.query);
+          if ("status" in filter) return rejectRequest(call.http, filter);
+          return respondCollectedPage(call, "before", (reads) =>
+            searchPurchases(reads, filter.value, settingsOf(call)),
+          );
+        },
       }),
-      { ...csvStyleParameters, timeZone: periodParameters.timeZone },
+      { ...periodParameters, ...csvStyleParameters },
       exportPurchases,
     ),
     route("POST /orders/:number/payment", {

@@ -8,7 +8,8 @@ import { isSameCustomer } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { type Cell, type CsvStyle, csvLineFormatter } from "../../http/exports/csv-table.ts";
 import type { TableTextGenerator } from "../../http/exports/export-table.ts";
-import type { TableReads } from "../../http/exports/table-reads.ts";
+import { isInPeriod, type Period, type TableReads } from "../../http/exports/table-reads.ts";
+import { periodParameters } from "../../http/period.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { limit, parameter, queryInteger } from "../../http/schemas/url.ts";
 import { orderConditions, toOrderSelection } from "../orders/reading/order-conditions.ts";
@@ -18,10 +19,11 @@ import { type PurchaseSettings, showPurchase } from "./show-purchase.ts";
 export const purchaseFilters = {
   customer: orderConditions.customer,
   order: parameter("Only the purchase of this order.", queryInteger(0, 10 ** 15 - 1)),
+  ...periodParameters,
   before: orderConditions.before,
   limit,
 };
-type Filter = Partial<ValuesOf<typeof purchaseFilters>>;
+type Filter = Partial<Pick<ValuesOf<typeof purchaseFilters>, "customer" | "order" | "before">> & Period;
 
 /**
  * Returns the order's purchase if the order is its newest candidate, so that a purchase is listed only once. A purchase
@@ -30,7 +32,7 @@ type Filter = Partial<ValuesOf<typeof purchaseFilters>>;
 async function candidatePurchase(
   reads: TableReads,
   state: OrderState,
-  { customer, order }: Filter,
+  { customer, order, ...period }: Filter,
   settings: PurchaseSettings,
 ) {
   const isCandidate = (each: OrderState): boolean => {
@@ -46,12 +48,11 @@ async function candidatePurchase(
   const orders = await readOrdersOfPurchase(reads, number, state);
   const { states } = orders;
   if ((states.findLast(isCandidate) ?? states[0])?.order.number !== number) return undefined;
+  const first = present(states[0], "the first order").order;
+  if (!isInPeriod(period, first.at)) return undefined;
   const purchase = await readBook(reads, orders);
   if (needOf(balanceOf(purchase.book)) === undefined) return undefined;
-  const [shown, first] = [
-    await showPurchase(reads, purchase, settings),
-    present(states[0], "the first order").order,
-  ];
+  const shown = await showPurchase(reads, purchase, settings);
   const debtor = shown.payments.findLastIndex(
     ({ unpaidMinor, unpaidUnknown }) => unpaidMinor ?? unpaidUnknown,
   );
@@ -99,7 +100,7 @@ const csvColumns: Readonly<Record<string, (row: ListedPurchase) => Cell>> = {
 };
 
 export async function* exportPurchases(
-  ...[reads, { digits, currency }, options]: Parameters<TableTextGenerator<CsvStyle>>
+  ...[reads, { digits, currency }, options]: Parameters<TableTextGenerator<Period & CsvStyle>>
 ): AsyncGenerator<string, void> {
   const formatCsvLine = csvLineFormatter(digits, options);
   const format = ({ row }: { readonly row: ListedPurchase }): string =>
@@ -107,5 +108,6 @@ export async function* exportPurchases(
       ? formatCsvLine(Object.values(csvColumns).map((cell) => cell(row)))
       : `${JSON.stringify(row)}\n`;
   if (options.format === "csv") yield formatCsvLine(Object.keys(csvColumns));
-  for await (const { found } of searchPurchases(reads, {}, { currency })) yield found.map(format).join("");
+  for await (const { found } of searchPurchases(reads, options, { currency }))
+    yield found.map(format).join("");
 }

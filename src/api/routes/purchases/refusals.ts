@@ -24,8 +24,8 @@ const notFound = [
 /** For each obstacle: what staff read, and what a programmer needs beyond that. */
 const movementAdvice: Readonly<Record<MovementRefusal["obstacle"], readonly [string, string?]>> = {
   "exceeds-debt": [
-    "That is more than is owed: the amount can be at most {amount}.",
-    'If more has really come in, or was refunded at the provider, record a movement with "overpaid": true.',
+    "That is more than is owed: the amount can be at most {amount}. If more has really come in, confirm that it is more than was owed. If more has gone out, as in a chargeback, record the rest as a refund.",
+    'To confirm a surplus, record a movement with "overpaid": true.',
   ],
   "provider-refunds": [
     "You can pay at most {amount} yourself. The payment provider refunds the rest, or has done so.",

@@ -196,11 +196,12 @@ test("a write-off ends a debt, a later refund is paid, and a change at the provi
 });
 
 test("a buyer's debt that was written off is not paid back with a later refund", async (t) => {
-  const { buy, move, settle, refund, pays, idAt, balance } = await moneyShop(t, { p: 40 });
+  const { buy, move, settle, refund, pays, idAt, balance, resume } = await moneyShop(t, { p: 40 });
   await buy({ paid: "unpaid" });
   await move({ amountMinor: 40, method: "provider", reference: "p" });
   await settle();
   await refund(30);
+  await resume();
   await pays("differs 30", []);
   await move({ takesBack: await idAt(-1) });
   assert.partialDeepStrictEqual(await balance(), { owedBy: "buyer", amountMinor: 30 });
@@ -272,6 +273,7 @@ test("an exchange's difference is listed under its debtor, also in the export, w
   ]);
   for (const filter of [{ customer: "ann" }, { customer: "=bob" }, { order: 1 }])
     await lists(["0,1: shortfall 82"], filter);
+  await lists([], { until: "2000-01-01T00:00:00Z" });
   const [, row] = (await (await fetch(`${world.url}/purchases?format=csv`)).text()).split("\r\n");
   assert.match(row ?? "", /^0,1,[^,]+,'=bob,shortfall,buyer,0\.82,false,0,0,USD,p$/);
   await state({ paid: "provider", reference: "q" }, 1);

@@ -172,7 +172,7 @@ const refuseClaim = command({
       }
       return { kind: "copied" } as const;
     }),
-  describe: ({ claim, attempt }) => `record the refusal of attempt ${attempt} of claim ${claim}`,
+  describe: ({ order, attempt }) => `record the refusal of attempt ${attempt} of a claim for order ${order}`,
 });
 
 export const programCommands = [copyCommand, refuseClaim] as const;

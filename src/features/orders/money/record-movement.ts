@@ -137,5 +137,5 @@ export const recordMovement = command({
   decide: (transaction, request) =>
     withBook(transaction, request, (purchase, book) => decideMovement(transaction, request, purchase, book)),
   describe: ({ order, amountMinor, takesBack }) =>
-    `record a movement of ${amountMinor} for order ${order}${takesBack ? `, and take back ${takesBack}` : ""}`,
+    `record a movement of ${amountMinor} for order ${order}${takesBack ? ", and take one back" : ""}`,
 });

@@ -65,7 +65,7 @@ function stepsOf(purchase: Purchase): readonly BookStep[] {
     ...refundSteps(state).map(({ position, refundMinor, exchangedFor }) => ({
       position,
       chargeMinor: -refundMinor,
-      ...(missingOrders.some((number) => number === exchangedFor) && { stop: "unchecked" as const }),
+      ...(missingOrders.some((number) => number === exchangedFor) && { cause: "lost-order" as const }),
     })),
     ...[...firstPaymentOf(state, parentOf(states, state)), ...impliedMovementsOf(state)].map((movement) => ({
       position: movement.position,
@@ -88,17 +88,19 @@ interface Ledger {
   movedMinor: number;
   claim: Mutable<OpenClaim> | undefined;
   readonly entries: Map<string, Mutable<BookEntry>>;
-  /** The stops that staff can end, and two doubts that are stops only while the shop owes money. */
-  readonly doubts: Set<Stop | "erasure" | "restore">;
+  /** The recorded stops, and the doubts that are stops only while the shop owes money. */
+  readonly doubts: Set<Stop | "erasure" | "restore" | "lost-order">;
   isUnknownToProvider: boolean;
   /** Whether a write-off is the last change of money. */
   isWrittenOff: boolean;
 }
 
+const hasLostHistory = ({ doubts }: Ledger): boolean => doubts.has("restore") || doubts.has("lost-order");
+
 function addMovement(ledger: Ledger, movement: Movement, newStop: Stop | undefined): void {
   const { entries, doubts } = ledger;
   const { id, takesBack = "", state, amountMinor, keyCount, at } = movement;
-  const under = doubts.has("restore")
+  const under = hasLostHistory(ledger)
     ? "unchecked"
     : stops.find((stop) => stop === newStop || doubts.has(stop));
   entries.set(id, { ...movement, under });
@@ -127,13 +129,15 @@ function applyStep(ledger: Ledger, step: BookStep): void {
   const { claim } = ledger;
   if (claim && step.attempt) [claim.attempts, claim.lastAttemptAt] = [step.attempt, step.at ?? claim.at];
   if (claim && step.refusedAttempt) claim.refusedAttempts = [...claim.refusedAttempts, step.refusedAttempt];
-  if (step.resumed || (ledger.isWrittenOff && movements.length > 0)) doubts.clear();
+  if (ledger.isWrittenOff && movements.length > 0) doubts.clear();
+  // No look at the provider or the till shows whether the buyer has got a lost order's goods for its credit.
+  if (step.resumed) for (const doubt of doubts) if (doubt !== "lost-order") doubts.delete(doubt);
   if (cause === "copy" || movements.some((each) => each.takesBack && each.isOwn)) {
     ledger.isUnknownToProvider = stop === "no-payment";
     doubts.delete("no-payment");
   }
   if (stop !== undefined) doubts.add(stop);
-  if (cause === "erasure" || cause === "restore") doubts.add(cause);
+  if (cause !== undefined && cause !== "copy") doubts.add(cause);
 }
 
 /** Whether the step undoes money that left before the last restore. The lost history may have undone it too, and paid again. */
@@ -148,15 +152,8 @@ function reopensRestoredDebt(
     .some((undone) => undone.amountMinor < 0 && undone.position < restoredAt && restoredAt < position);
 }
 
-const isForgivenDebt = ({ method, amountMinor, takesBack, takenBackBy }: BookEntry): boolean =>
-  method === "written-off" && amountMinor > 0 && (takesBack ?? takenBackBy) === undefined;
-
-function stopOf(
-  { doubts, claim, isWrittenOff }: Ledger,
-  book: Omit<Book, "stop">,
-  purchase: Purchase,
-): Stop | undefined {
-  const { debtMinor, standing, references } = book;
+function stopOf(ledger: Ledger, book: Omit<Book, "stop">, purchase: Purchase): Stop | undefined {
+  const [{ doubts, claim, isWrittenOff }, { debtMinor, standing, references }] = [ledger, book];
   const isAssumed = standing.some(({ method }) => method === "assumed");
   const isErased =
     doubts.has("erasure") && standing.some((row) => isPayment(row) && !references.has(row.digest));
@@ -165,7 +162,11 @@ function stopOf(
     shared: purchase.isShared && !isWrittenOff,
     // A claim that is no longer owed may or may not be paid, so nobody must collect that debt yet.
     unchecked:
-      isTooLarge || (claim ? debtMinor > 0 || doubts.has("restore") : debtMinor < 0 && doubts.has("restore")),
+      isTooLarge ||
+      (claim && debtMinor > 0) ||
+      (hasLostHistory(ledger) && (claim !== undefined || debtMinor < 0)),
+    // The shop must not pay back money that it has given up, and never got.
+    differs: debtMinor < 0 && standing.some((row) => row.method === "written-off" && row.amountMinor > 0),
     "no-payment":
       (isAssumed || isErased) && (debtMinor < 0 || standing.some(({ state }) => state === "pending")),
   };
@@ -185,16 +186,13 @@ export function bookOf(purchase: Purchase): Book {
       applyStep(ledger, step);
       if (reopensRestoredDebt(ledger, step, purchase.restoredAt)) ledger.doubts.add("restore");
     }
-    const isOwed = ledger.chargeMinor < ledger.movedMinor;
-    // Otherwise the shop would pay back money that it has given up, and never got.
-    if (isOwed && ledger.chargeMinor < chargeBeforeMinor && [...ledger.entries.values()].some(isForgivenDebt))
-      ledger.doubts.add("differs");
-    if (isOwed) continue;
+    if (ledger.chargeMinor < ledger.movedMinor) continue;
     ledger.doubts.delete("failed");
     ledger.doubts.delete("overpaid");
     // A higher charge only hides the debt that the lost history may have paid.
-    if (ledger.claim === undefined && ledger.chargeMinor === chargeBeforeMinor)
-      ledger.doubts.delete("restore");
+    if (ledger.claim !== undefined || ledger.chargeMinor !== chargeBeforeMinor) continue;
+    ledger.doubts.delete("restore");
+    ledger.doubts.delete("lost-order");
   }
   const { chargeMinor, movedMinor, claim } = ledger;
   const [movements, references] = [

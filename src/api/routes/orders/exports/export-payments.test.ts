@@ -70,13 +70,14 @@ test("the sales report and the payments export count each payment and refund on 
   world.market.wallClock = Date.parse(day(6));
   await ok("POST /orders/3/return", { lines: one });
   await ok("POST /orders/3/movements", { amountMinor: -1000, method: "cash" });
-  await ok("POST /orders/3/movements", { amountMinor: -1000, method: "bank", formerMethod: "cash" });
-  await ok("POST /orders/3/movements", { amountMinor: 400, method: "bank", correction: true });
+  const takesBack = (await ok("GET /orders/3/purchase")).movements.at(-1).id;
+  await ok("POST /orders/3/movements", { takesBack, amountMinor: -600, method: "bank" });
   assert.deepEqual(await exported(5), closedDay, "money that goes out later leaves the payment's row alone");
   assert.deepEqual(await exported(6), [
     "3,return,-10,,,,,,,,USD,,,,,",
     "3,refund,0,,,,,,,,USD,,,,-10,",
-    "3,reversal,0,,,,,,,,USD,,,,4,",
+    "3,reversal,0,,,,,,,,USD,,,,10,",
+    "3,refund,0,,,,,,,,USD,,,,-6,",
   ]);
 });
 
