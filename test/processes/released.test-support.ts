@@ -169,7 +169,14 @@ async function assertPurchasesMatchRelease(
   assertKeepsList(listed, recorded, rulesOf(format), newNeeds[format]);
 }
 
-export async function assertRecordedReplies({ url }: Market, format: ReleasedFormat): Promise<void> {
+/** These writes need the book's rules, so they wait until the market has adopted them. */
+const bookRoute = /^\/orders\/\d+\/(payment|movements|purchase\/settle)$/;
+
+export async function assertRecordedReplies(
+  { url }: Market,
+  format: ReleasedFormat,
+  { hasOlderRules = false } = {},
+): Promise<void> {
   const calls = readCalls(format);
   assert.ok(calls.length > 30);
   for (const { method, path, body, key, status, reply } of calls) {
@@ -197,6 +204,10 @@ export async function assertRecordedReplies({ url }: Market, format: ReleasedFor
     const given = { method, ...(body !== undefined && { body }), ...(key !== undefined && { key }) };
     const answer = await call(`${url}${path}`, given);
     const what = `${method} ${path} ${key ?? ""}`;
+    if (hasOlderRules && bookRoute.test(path)) {
+      assert.equal(answer.status, 503, what);
+      continue;
+    }
     // A repeated request shows its hold as it is now, which the recorded reads and feed have.
     const { id, expiresAt } = (reply as { data?: { id?: string; expiresAt?: string } }).data ?? {};
     const isRepeatedHold = key !== undefined && path.startsWith("/holds") && expiresAt !== undefined;
@@ -218,10 +229,10 @@ export async function assertReplicasAgree(market: Market): Promise<void> {
   assert.equal(await market.findReplicaDifferences("--deep"), "");
 }
 
-export async function waitForNewestRules(market: Market): Promise<void> {
+export async function waitForNewestRules(market: Market, replicas = 3): Promise<void> {
   await eventually("the newest rules", async () => {
     const rules = await replicaRulesVersions(market);
-    return rules.length === 3 && rules.every((version) => version === latestRules);
+    return rules.length === replicas && rules.every((version) => version === latestRules);
   });
 }
 

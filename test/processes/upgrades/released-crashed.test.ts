@@ -64,7 +64,7 @@ for (const format of formats) {
       // The lock keeps this replica from starting.
       Object.assign(lock, lockDirectory(join(data, "order-3")));
     });
-    await assertRecordedReplies(market, format);
+    await assertRecordedReplies(market, format, { hasOlderRules: true });
     assert.deepEqual(await replicaRulesVersions(market), [oldestServedRules, oldestServedRules]);
     assert.equal(await market.findReplicaDifferences("--deep"), "");
     if (!isFullDepth && format !== formats[0] && format !== previousFormat) return;

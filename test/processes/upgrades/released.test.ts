@@ -98,6 +98,7 @@ async function assertRestores(t: TestContext, source: string, format: ReleasedFo
     words: releases.find((each) => each.format === format)?.flags ?? [],
     prepare: (data) => renameSync(restored, data),
   });
+  await waitForNewestRules(market, 1);
   await assertRecordedReplies(market, format);
   if (isFullDepth) await assertReplicasAgree(market);
 }
