@@ -9,8 +9,8 @@ import { BazaarClient } from "../../src/client/index.ts";
 import { present } from "../../src/lib/assert.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import {
+  adoptLatestRules,
   startWorld,
-  until,
   type World,
 } from "../../src/processes/frontend/test-support/fake-world.test-support.ts";
 import { checkOutRelease, needsRelease, programPaths } from "../payouts/old-release.ts";
@@ -30,12 +30,6 @@ function replay(market: World["market"], log: readonly LoggedEntry[]): void {
     assert.deepEqual(market.submit(commands).replies, replies, `the replies at ${market.position}`);
     assert.equal(stateHashOf(market), stateHash, `the state hash at ${market.position}`);
   }
-}
-
-async function adoptLatestRules({ market, replicas, events }: World): Promise<void> {
-  market.adoptLatestRules();
-  replicas[0]?.lead(2, 1, true);
-  await until("the rules are known", () => events.filter(({ kind }) => kind === "leader-seen").length > 1);
 }
 
 /** Older records are read anew after each change, which must not lose a debt or a doubt. Returns what it has refunded. */

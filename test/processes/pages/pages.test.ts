@@ -248,7 +248,7 @@ test("the API's reference lists every operation, and each of its examples succee
       if (name.endsWith("/import"))
         await form.getByLabel("Body").fill(`order,tracking\n${number},DHL 0034\n`);
       else await form.getByLabel("number", { exact: true }).fill(number);
-      if (name.includes("/purchase/")) {
+      if (/\/purchase\/(?!refusal)/.test(name)) {
         const { version } = dataOf(await call(`${market().url}/orders/${number}/purchase`));
         const body = form.getByLabel("Body");
         await body.fill(JSON.stringify({ ...JSON.parse(await body.inputValue()), version }));

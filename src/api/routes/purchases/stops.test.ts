@@ -1,6 +1,9 @@
 /** Each stop: what causes it, what it forbids, and what ends it. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { idempotencyKeyId } from "../../../app/fixture.test-support.ts";
+import { type Command, encodeCommand } from "../../../app/schema.ts";
+import { adoptLatestRules } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import { moneyShop } from "./money-shop.test-support.ts";
 
 const cash = (amountMinor: number) => ({ amountMinor, method: "cash" });
@@ -286,4 +289,20 @@ test("a program is refused while staff make the card refunds", async (t) => {
   const { version, cardRefunds } = await purchase();
   assert.equal(cardRefunds, "staff");
   await refused("forbidden", "POST /orders/0/purchase/copy", { version, payments: [] });
+});
+
+test("a copy stops if it lacks an exchange's payment that only a program of 2.0 has seen", async (t) => {
+  const shop = await moneyShop(t, { p: 64 }, { rules: 16 });
+  const { market } = shop.world;
+  await shop.buy({ name: "Teapot", reference: "p" });
+  await shop.exchange(0, "Vase");
+  await shop.refund(50, {}, 1);
+  // The buyer has paid the difference of 36 by a payment that no order names, and has got the 50 back.
+  shop.refundAtProvider("p", 50);
+  const outcome = { outcome: "settled", amountMinor: 0, purchase: [0, 1], id: idempotencyKeyId(99) };
+  market.submit([encodeCommand({ kind: "record-payout", order: 0, ...outcome } as unknown as Command)]);
+  await adoptLatestRules(shop.world);
+  assert.deepEqual(await shop.balance(), { owedBy: "nobody" });
+  await shop.copy();
+  assert.partialDeepStrictEqual(await shop.balance(), { owedBy: "buyer", amountMinor: 36, stop: "differs" });
 });

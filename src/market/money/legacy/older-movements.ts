@@ -73,8 +73,12 @@ export const olderMovementsOf = (history: OrderHistory): readonly Movement[] =>
 
 const wayOf = (states: States, state: OrderState) => paymentWay(state, parentOf(states, state));
 
-const hasUnstatedDifference = (states: States): boolean =>
-  states.some((state) => state.order.details?.exchange && chargedAmount(state) > 0 && !wayOf(states, state));
+const unstatedDifferences = (states: States): number =>
+  sum(
+    states.map((state) =>
+      state.order.details?.exchange && !wayOf(states, state) ? Math.max(0, chargedAmount(state)) : 0,
+    ),
+  );
 
 /** The debt as the book would have it, if the provider had refunded nothing. */
 function debtWithoutRefunds(states: States): number {
@@ -131,7 +135,7 @@ function isInDoubt(purchase: PurchaseOrders, debtMinor: number): boolean {
     const isAssumed = first !== undefined && chargedAmount(first) > 0 && wayOf(states, first) === undefined;
     const isReopened =
       lastSettlementByHand(states) !== undefined || states.some((state) => owedAmount(state) > 0);
-    return !isAssumed || isReopened || hasUnstatedDifference(states);
+    return !isAssumed || isReopened || unstatedDifferences(states) > 0;
   }
   if (balance.providerRefundsMinor !== undefined) return providerRefundedAmount(states) === undefined;
   return debtMinor !== (balance.owedBy === "shop" ? -1 : 1) * (balance.amountMinor ?? 0);
@@ -146,7 +150,7 @@ export function olderStepsOf({ states: all, missingOrders }: PurchaseOrders): re
   const mayBeOlder = all.length > 1 || all.some(hasOlder);
   const states = mayBeOlder ? statesWithPaymentsBefore(all, end) : [];
   const order = states[0]?.order.number;
-  if (order === undefined || !(states.some(hasOlder) || hasUnstatedDifference(states))) return [];
+  if (order === undefined || !(states.some(hasOlder) || unstatedDifferences(states) > 0)) return [];
 
   const steps: BookStep[] = [];
   const debtBefore = (position: number): number =>
@@ -160,10 +164,28 @@ export function olderStepsOf({ states: all, missingOrders }: PurchaseOrders): re
   const writtenOffMinor = settlement ? debtBefore(settlement.position) + refundedMinor : 0;
   if (compared !== undefined) {
     const { position, at, outcome, cause } = compared;
-    const movement = { id: `p${order}.1`, order, position, at, amountMinor: -refundedMinor } as const;
+    // A program of 2.0 also counted payments for exchanges that no order names. A copy that lacks them must stop.
+    const differencesMinor = isReplaced ? 0 : unstatedDifferences(statesWithPaymentsBefore(states, position));
+    const paidMinor = Math.max(
+      0,
+      -refundedMinor,
+      differencesMinor - Math.max(0, reportedDebt(compared) ?? 0),
+    );
+    const movements = [-refundedMinor - paidMinor, paidMinor].map(
+      (amountMinor, i) =>
+        ({
+          id: `p${order}.${i + 1}`,
+          order,
+          position,
+          at,
+          amountMinor,
+          method: "provider",
+          state: "done",
+        }) as const,
+    );
     steps.push({
       position,
-      movements: refundedMinor === 0 ? [] : [{ ...movement, method: "provider", state: "done" }],
+      movements: movements.filter(({ amountMinor }) => amountMinor !== 0),
       ...((outcome === "failed" || outcome === "refused") && cause === undefined && { stop: "failed" }),
     });
   }

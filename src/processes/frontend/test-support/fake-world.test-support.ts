@@ -332,3 +332,9 @@ export async function sendRaw(port: number, text: string): Promise<string> {
   for await (const chunk of socket) answer += chunk;
   return answer;
 }
+
+export async function adoptLatestRules({ market, replicas, events }: World): Promise<void> {
+  market.adoptLatestRules();
+  replicas[0]?.lead(2, 1, true);
+  await until("the rules are known", () => events.filter(({ kind }) => kind === "leader-seen").length > 1);
+}

@@ -60,7 +60,7 @@ const expected: readonly (readonly [Omit<OrderFilter, "limit">, readonly number[
   [{ reference: "pi_1" }, [6, 2, 0]],
   [{ reference: "typo", isPayment: true }, []],
   [{ search: { text: "pi_1", items: new Set() } }, [6, 2, 0]],
-  [{ unsettled: true }, [7, 6, 4, 3, 2, 0]],
+  [{ unsettled: true }, [7, 6, 5, 4, 3, 2, 0]],
 ];
 
 async function fill(store: Store): Promise<Store> {
@@ -74,7 +74,7 @@ async function fill(store: Store): Promise<Store> {
 }
 
 for (const source of ["the log", "a copy"])
-  test(`a store that was filled from ${source} finds corrected and erased payments, and unsettled orders`, async () => {
+  test(`a store that was filled from ${source} finds corrected and erased payments, and orders whose money has changed`, async () => {
     const store = await scratch.open();
     if (source === "the log") await fill(store);
     else

@@ -3,6 +3,7 @@ import type { PurchaseContext } from "../../../../features/orders/purchase-comma
 import type { OrderNumber } from "../../../../lib/units.ts";
 import type { Purchase } from "../../../../market/money/book/book.ts";
 import { numbersOf } from "../../../../market/money/purchase.ts";
+import { recordedFactsSince } from "../../../../market/versions.ts";
 import { TableReads } from "../../../http/exports/table-reads.ts";
 import { failureResponder } from "../../../http/handler-failure.ts";
 import { readTimedOut } from "../../../http/request/problem.ts";
@@ -33,7 +34,11 @@ const lookUpsMax = 5;
 
 /** Looks the purchase up again if an exchange has overtaken the look-up. A request with a version is refused then. */
 function submitWithContext(call: MoneyCall<unknown>, command: MoneyCommand, lookUps = 1): void {
-  const mayRepeat = !("purchaseVersion" in command) && lookUps < lookUpsMax;
+  const hasVersion = "purchaseVersion" in command;
+  // Older rules have no book to check against, and refunds must not wait for a replica that is down.
+  if ((call.context.replicas.rules?.version ?? recordedFactsSince) < recordedFactsSince && !hasVersion)
+    return submitOrDryRun(call, command);
+  const mayRepeat = !hasVersion && lookUps < lookUpsMax;
   withPurchase(call, (purchase) =>
     submitOrDryRun(
       call,
