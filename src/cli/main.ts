@@ -33,9 +33,6 @@ import { versionText } from "./output/version.ts";
 import { actAsMarketUser } from "./programs/market-user.ts";
 import { loadProgram } from "./subcommand-program.ts";
 
-/** The subcommands that open a market's files or locks. The others work without SQLite, so they do not load it. */
-const subcommandsWithSqlite = ["up", "tier", "recover", "restore", "backup", "archive", "log", "export"];
-
 /** Replaces `--data` by the directory in which a recovery has continued its market, if there is one. */
 function withCurrentData({ subcommand }: ParsedSubcommand, resolved: ResolvedFlags): ResolvedFlags {
   const { flags } = resolved;
@@ -53,8 +50,6 @@ async function runSubcommand(
 ): Promise<ExitCode> {
   const { subcommand, operands } = parsed;
   requireCourseSupportsSubcommand(subcommand, flags);
-  if (subcommandsWithSqlite.includes(subcommand))
-    (await import("./diagnosis/sqlite-library.ts")).requireSqliteLibrary();
   const { request } = subcommandSpec(subcommand);
   if (request === undefined)
     return await (await loadProgram(subcommand)).run(flags as never, operands, settings);

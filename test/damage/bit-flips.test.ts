@@ -4,9 +4,9 @@
  */
 import assert from "node:assert/strict";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import type { DatabaseSync } from "node:sqlite";
 import { type TestContext, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import type Database from "better-sqlite3";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { at } from "../../src/app/fixture.test-support.ts";
 import { schema } from "../../src/app/schema.ts";
@@ -23,6 +23,7 @@ import { prepareQueries, type ReaderQueries } from "../../src/storage/sqlite/que
 import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
 import { scrub } from "../../src/storage/sqlite/scrub.ts";
 import { hashToBlob } from "../../src/storage/sqlite/tables/columns.ts";
+import { prepareColumn, selectValue } from "../../src/storage/sqlite/tables/statements.ts";
 import { decodeOrder } from "../../src/storage/sqlite/tables/undecoded-order.ts";
 import { entriesWriter, openSampleDatabase } from "../../src/storage/sqlite/write-entries.test-support.ts";
 import type { OrderFilter } from "../../src/storage/store/port.ts";
@@ -110,7 +111,7 @@ function asThread<T>(convert: typeof toStoreFailure, step: () => T): T {
 
 /** Starts on the file, scrubs it, and uses it. `observe` gets each result. Returns who found damage. */
 function useFile(file: string, observe: (name: string, result: unknown) => void): string {
-  const opened: Database.Database[] = [];
+  const opened: DatabaseSync[] = [];
   let hasStarted = false;
   try {
     const writer = asThread(toStoreFailure, () => openSampleDatabase(file));
@@ -146,7 +147,7 @@ function createDatabase(t: TestContext): string {
   history.before.forEach(entriesWriter(database));
   // A long history would have freed pages too.
   database.exec("CREATE TABLE dropped AS SELECT zeroblob(10000); DROP TABLE dropped");
-  const empty = database.prepare("SELECT name FROM dbstat GROUP BY name HAVING sum(ncell) = 0").pluck().all();
+  const empty = prepareColumn(database, "SELECT name FROM dbstat GROUP BY name HAVING sum(ncell) = 0").all();
   database.close();
   assert.deepEqual(empty, emptyTrees, "extend short-history.ts, so that every table has rows");
   return scratch.file;
@@ -207,8 +208,9 @@ test("no flip escapes that SQLite or a row's encoding would overlook", (t) => {
 test("a scrub checks the free list of a file whose last declaration is a view, as older releases left it", (t) => {
   const file = createDatabase(t);
   const database = openSampleDatabase(file);
-  const view = database.prepare("SELECT sql FROM sqlite_schema WHERE name = 'order_items'").pluck().get();
-  database.exec(`DROP VIEW order_items; ${String(view)}`).close();
+  const view = selectValue(database, "SELECT sql FROM sqlite_schema WHERE name = 'order_items'");
+  database.exec(`DROP VIEW order_items; ${String(view)}`);
+  database.close();
   // The header counts the free pages.
   flipBit(file, { tree: "(header)", offset: 39, bit: 2 });
   assert.equal(
@@ -219,9 +221,9 @@ test("a scrub checks the free list of a file whose last declaration is a view, a
 
 test("a scrub finds a lowered mark of the search index, which would list a customer's changes twice", (t) => {
   const file = createDatabase(t);
-  openSampleDatabase(file)
-    .exec("UPDATE search_mark SET position = (SELECT max(position) FROM event_texts)")
-    .close();
+  const database = openSampleDatabase(file);
+  database.exec("UPDATE search_mark SET position = (SELECT max(position) FROM event_texts)");
+  database.close();
   assert.equal(
     useFile(file, () => {}),
     "found by the scrub",
@@ -230,7 +232,9 @@ test("a scrub finds a lowered mark of the search index, which would list a custo
 
 test("a scrub finds a mark under a wrong key, which would fail a later write", (t) => {
   const file = createDatabase(t);
-  openSampleDatabase(file).exec("PRAGMA ignore_check_constraints = ON; UPDATE cash_mark SET one = 0").close();
+  const database = openSampleDatabase(file);
+  database.exec("PRAGMA ignore_check_constraints = ON; UPDATE cash_mark SET one = 0");
+  database.close();
   assert.equal(
     useFile(file, () => {}),
     "found by the scrub",

@@ -3,9 +3,10 @@
  * sqlite.org, sections 1.3 (the header), 1.5 (the free list), 1.6 (B-tree pages) and 1.7 (overflow pages).
  */
 import { readFileSync, writeFileSync } from "node:fs";
-import Database from "better-sqlite3";
 import { present } from "../../src/lib/assert.ts";
 import { integerBetween, seededRandom } from "../../src/lib/random.ts";
+import { openDatabase } from "../../src/storage/sqlite/databases.test-support.ts";
+import { prepare } from "../../src/storage/sqlite/tables/statements.ts";
 
 export interface Flip {
   /** The name of a table or an index, or else `(header)` or `(free list)`. */
@@ -56,8 +57,8 @@ function* freeListOffsets(bytes: Buffer): Iterable<number> {
 
 /** Draws from each tree in turn; without `count`, once from each. The file must not be in use. It is checkpointed. */
 export function drawFlips(file: string, seed: number, count?: number): readonly Flip[] {
-  const database = new Database(file, { fileMustExist: true });
-  const pages = database.prepare<[], Page>("SELECT * FROM dbstat").all();
+  const database = openDatabase(file);
+  const pages = prepare<[], Page>(database, "SELECT * FROM dbstat").all();
   database.close();
   const [bytes, random] = [readFileSync(file), seededRandom(seed)];
   const pick = <T>(all: readonly T[]): T =>

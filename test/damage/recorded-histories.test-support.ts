@@ -1,7 +1,7 @@
 /** Writes the histories that releases have recorded (test/frozen) into a database, without threads. */
 import { readFileSync } from "node:fs";
+import type { DatabaseSync } from "node:sqlite";
 import { gunzipSync } from "node:zlib";
-import type Database from "better-sqlite3";
 import { apply, decodeBatch, emptyMarket, schema } from "../../src/app/schema.ts";
 import { logIndex, term } from "../../src/lib/units.ts";
 import { StoredRowCache } from "../../src/market/state/stored-rows.ts";
@@ -30,9 +30,9 @@ const groupCount = 200;
 export function replayInto(
   file: string,
   entries: readonly Uint8Array[],
-): { readonly database: Database.Database; readonly writeGroup: () => boolean } {
+): { readonly database: DatabaseSync; readonly writeGroup: () => boolean } {
   const database = openForWriting({ file, identity: sampleIdentity, create: true, checkpointPages: 1_000 });
-  database.pragma("synchronous = OFF");
+  database.exec("PRAGMA synchronous = OFF");
   const write = groupWriter(
     database,
     indexWriter(database),

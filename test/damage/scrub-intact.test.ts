@@ -14,6 +14,7 @@ import { revenueWriter } from "../../src/storage/sqlite/revenue/revenue-writer.t
 import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
 import { scrub } from "../../src/storage/sqlite/scrub.ts";
 import { upgradeFile } from "../../src/storage/sqlite/tables/file-upgrades.ts";
+import { prepare, transactional } from "../../src/storage/sqlite/tables/statements.ts";
 import { recordedHistories, replayInto } from "./recorded-histories.test-support.ts";
 
 const scratch = new Scratch();
@@ -29,10 +30,10 @@ for (const archive of globSync("*/data.tar.gz", { cwd: released }))
     assert.ok(files.length > 0);
     for (const file of files) {
       const reader = openForReading(file);
-      const identity = reader.prepare("SELECT cluster, replica FROM market").get() as ReplicaIdentity;
+      const identity = prepare(reader, "SELECT cluster, replica FROM market").get() as ReplicaIdentity;
       const writer = openForWriting({ file, identity, create: false, checkpointPages: 1_000 });
       assert.deepEqual(scrub(reader).problems, []);
-      writer.transaction(() => {
+      transactional(writer, () => {
         upgradeFile(writer, "keyRuns");
         revenueWriter(writer, { stored: 1, step: 100 }).step();
       })();

@@ -1,7 +1,7 @@
 /** A scrub finds a lost or altered row in every table. A new table fails here until it is hashed, checked or exempt. */
 import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
 import { test } from "node:test";
-import Database from "better-sqlite3";
 import { schema } from "../../src/app/schema.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { indexWriter } from "../../src/storage/sqlite/indexes/index-writer.ts";
@@ -9,6 +9,7 @@ import { revenueWriter } from "../../src/storage/sqlite/revenue/revenue-writer.t
 import { scrub } from "../../src/storage/sqlite/scrub.ts";
 import { createTableSql } from "../../src/storage/sqlite/tables/described-tables.ts";
 import { editSchema } from "../../src/storage/sqlite/tables/edit-schema.ts";
+import { prepare, prepareColumn, transactional } from "../../src/storage/sqlite/tables/statements.ts";
 import { copyWriter } from "../../src/storage/sqlite/write-copy.ts";
 import { createMemoryDatabase, entriesWriter } from "../../src/storage/sqlite/write-entries.test-support.ts";
 import { shortHistory } from "./short-history.ts";
@@ -37,11 +38,17 @@ const images = history.before.map((group) => {
   write(group);
   return original.serialize();
 });
-original.transaction(revenueWriter(original, { stored: 1, step: 1e6 }).step)();
+transactional(original, revenueWriter(original, { stored: 1, step: 1e6 }).step)();
 const image = original.serialize();
 
-function problemsAfter(damage: (database: Database.Database) => unknown, from = image): string {
-  const database = new Database(from);
+function openImage(bytes: Uint8Array): DatabaseSync {
+  const database = new DatabaseSync(":memory:");
+  database.deserialize(bytes);
+  return database;
+}
+
+function problemsAfter(damage: (database: DatabaseSync) => unknown, from = image): string {
+  const database = openImage(from);
   damage(database);
   const { problems } = scrub(database);
   database.close();
@@ -60,15 +67,15 @@ test("the undamaged database has no problem", () =>
   ));
 
 const describedSql = schema.tables.map(createTableSql).join();
-const tables = original
-  .prepare<[], string>("SELECT name FROM sqlite_schema WHERE type = 'table'")
-  .pluck()
-  .all();
+const tables = prepareColumn<[], string>(
+  original,
+  "SELECT name FROM sqlite_schema WHERE type = 'table'",
+).all();
 
 // The tables that features describe share one reader and one hash, and bit-flips.test.ts tries each of them.
 for (const table of tables.filter((name) => name === "items" || !describedSql.includes(`EXISTS "${name}"`)))
   test(`a scrub finds a deleted or altered row in ${table}`, () => {
-    const columns = original.pragma(`table_info(${table})`) as { name: string; pk: number }[];
+    const columns = prepare(original, `PRAGMA table_info(${table})`).all() as { name: string; pk: number }[];
     const key = columns.filter(({ pk }) => pk > 0).map(({ name }) => name);
     const firstRow = (condition: string): string =>
       `(${key}) = (SELECT ${key} FROM ${table} WHERE ${condition} AND ${relevantRows[table] ?? "TRUE"} LIMIT 1)`;
@@ -103,7 +110,7 @@ for (const table of tables.filter((name) => name === "items" || !describedSql.in
 test("a scrub finds an altered trigger, and ignores an operator's own index", () => {
   const sql =
     "UPDATE sqlite_schema SET sql = replace(sql, 'id = old', 'id < old') WHERE name = 'order_block_deleted'";
-  const alter = (database: Database.Database) => editSchema(database, () => database.exec(sql));
+  const alter = (database: DatabaseSync) => editSchema(database, () => database.exec(sql));
   assert.match(problemsAfter(alter), /declaration of order_block_deleted/);
   assert.equal(
     problemsAfter((database) => database.exec("CREATE INDEX mine ON orders (at)")),
@@ -112,12 +119,13 @@ test("a scrub finds an altered trigger, and ignores an operator's own index", ()
 });
 
 test("a write reports a search mark that was set back as damage", () => {
-  const database = new Database(image).exec("UPDATE search_mark SET position = 1");
+  const database = openImage(image);
+  database.exec("UPDATE search_mark SET position = 1");
   assert.throws(() => entriesWriter(database)(history.after), /is damaged.*ahead of search_mark/);
 });
 
 test("an erasure during the state hash repeats it without rests, and is no problem", () => {
-  const database = new Database(image);
+  const database = openImage(image);
   const urgencies = new Set<boolean | undefined>();
   const { problems } = scrub(database, (isUrgent) => {
     if (isUrgent === false && !urgencies.has(false)) entriesWriter(database)(history.after);
@@ -127,7 +135,7 @@ test("an erasure during the state hash repeats it without rests, and is no probl
 });
 
 test("a scrub gives no verdict if a copy begins meanwhile", () => {
-  const database = new Database(image);
+  const database = openImage(image);
   const { begin } = copyWriter(database, indexWriter(database));
   let calls = 0;
   assert.throws(() => scrub(database, () => void (++calls === 10 && begin())), /being copied/);

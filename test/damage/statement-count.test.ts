@@ -1,11 +1,11 @@
 /**
- * The driver frees no prepared statement during synchronous work (cached-statement.ts). So the number of statements that a
+ * The driver frees no prepared statement during synchronous work (statements.ts). So the number of statements that a
  * job prepares must not depend on the length of the history.
  */
 
 import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
 import { test } from "node:test";
-import Database from "better-sqlite3";
 import { position } from "../../src/lib/units.ts";
 import { openForReading } from "../../src/storage/sqlite/file/database.ts";
 import { openReadOnlyView } from "../../src/storage/sqlite/read-only-view.ts";
@@ -17,16 +17,12 @@ test("writes, scrubs and pages of the feed prepare no more statements as the his
   const scratch = new Scratch();
   scratch.begin();
   context.after(() => scratch.end());
-  const spies = (["prepare", "pragma"] as const).map(
-    (name) => context.mock.method(Database.prototype, name).mock,
-  );
+  const spy = context.mock.method(DatabaseSync.prototype, "prepare").mock;
   /** Lists the SQL of each statement that the job has prepared more than once, ignoring its numbers. */
   function repeatedBy(job: () => unknown) {
-    for (const spy of spies) spy.resetCalls();
+    spy.resetCalls();
     job();
-    const texts = spies.flatMap(({ calls }) =>
-      calls.map((call) => call.arguments[0].replaceAll(/\d+/g, "0")),
-    );
+    const texts = spy.calls.map((call) => call.arguments[0].replaceAll(/\d+/g, "0"));
     return texts.filter((text, i) => texts.indexOf(text) < i).sort();
   }
   function scrubFile() {
@@ -49,10 +45,9 @@ test("writes, scrubs and pages of the feed prepare no more statements as the his
   const view = openReadOnlyView(scratch.dir) ?? assert.fail("the database has no state");
   const readPage = () => view.changes({ after: position(0), through: view.position, limit: 1_000 });
   await readPage();
-  const countStatements = () => spies.map((spy) => spy.callCount());
-  const afterFirstPage = countStatements();
+  const afterFirstPage = spy.callCount();
   await readPage();
-  assert.deepEqual(countStatements(), afterFirstPage);
+  assert.deepEqual(spy.callCount(), afterFirstPage);
   view.close();
   database.close();
 });

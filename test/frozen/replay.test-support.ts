@@ -5,15 +5,16 @@ import { createHash } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import Database from "better-sqlite3";
 import { apply, decodeBatch, emptyMarket, encodeReply, schema } from "../../src/app/schema.ts";
 import { formatHash } from "../../src/lib/hash128.ts";
 import { logIndex, position, replicaId, term } from "../../src/lib/units.ts";
 import { marketState } from "../../src/market/state/market.ts";
 import { encodeState } from "../../src/market/state/state-codec.ts";
 import { StoredRowCache } from "../../src/market/state/stored-rows.ts";
+import { openDatabase } from "../../src/storage/sqlite/databases.test-support.ts";
 import { openSqliteStore } from "../../src/storage/sqlite/open-sqlite-store.ts";
 import { hasFormat } from "../../src/storage/sqlite/tables/file-upgrades.ts";
+import { prepare, prepareColumn } from "../../src/storage/sqlite/tables/statements.ts";
 
 export interface ReplaySummary {
   /** The state hash after every hundredth entry, and after the last. */
@@ -53,13 +54,16 @@ function canonicalJsonReplacer(_: string, value: unknown): unknown {
  * versions of Bazaar rely.
  */
 function tableDigests(file: string): Record<string, string> {
-  const database = new Database(file, { readonly: true });
-  const names = database
-    .prepare("SELECT name FROM sqlite_schema WHERE type = 'table'")
-    .pluck()
-    .all() as string[];
+  const database = openDatabase(file, { readOnly: true });
+  const names = prepareColumn(
+    database,
+    "SELECT name FROM sqlite_schema WHERE type = 'table'",
+  ).all() as string[];
   const digests = names.map((name) => {
-    const columns = [database.pragma(`table_info(${name})`), database.pragma(`table_list(${name})`)];
+    const columns = [
+      prepare(database, `PRAGMA table_info(${name})`).all(),
+      prepare(database, `PRAGMA table_list(${name})`).all(),
+    ];
     const isUncompared =
       uncomparedTablesPattern.test(name) ||
       (legacyKeyTablesPattern.test(name) && hasFormat(database, "keyRuns"));

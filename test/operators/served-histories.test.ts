@@ -6,7 +6,6 @@ import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync } 
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { test } from "node:test";
-import Database from "better-sqlite3";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { reuseStoreThreads } from "../../scripts/reuse-store-threads.ts";
 import { named } from "../../src/app/fixture.test-support.ts";
@@ -22,6 +21,7 @@ import { newOrderNumber } from "../../src/market/state/order-numbers.ts";
 import { readMarketOrigin } from "../../src/processes/inspection/market-origin.ts";
 import { decideStart } from "../../src/recovery/entrances/decide-start.ts";
 import type { Choice } from "../../src/recovery/plan/choices.ts";
+import { executeSql } from "../../src/storage/sqlite/databases.test-support.ts";
 import { storeFile } from "../../src/storage/sqlite/file/damage.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
 import { BoxOffice, nextDistinctTimeMs, seatsMarket } from "./box-office.ts";
@@ -276,9 +276,10 @@ for (const steps of [["idle"], ["compact"]] as const)
     async () => {
       const { world, market, choose } = setUp();
       await world.run(market, steps);
-      new Database(storeFile(join(market.path, "order-1")))
-        .exec("UPDATE orders SET customer = 'anm' WHERE number = 1")
-        .close();
+      executeSql(
+        storeFile(join(market.path, "order-1")),
+        "UPDATE orders SET customer = 'anm' WHERE number = 1",
+      );
       assert.match((await runRecover(market.path, world.archive)).text, /order-1 found damage: the hash/);
       assert.equal(
         await findStartupRefusal(market.path, world.archive),
@@ -292,7 +293,7 @@ for (const steps of [["idle"], ["compact"]] as const)
 
 longTest("`recover` names the damage that kept it from hashing the rows", async () => {
   const { world, market } = setUp();
-  new Database(storeFile(join(market.path, "order-1"))).exec("UPDATE orders SET lines = 'x'").close();
+  executeSql(storeFile(join(market.path, "order-1")), "UPDATE orders SET lines = 'x'");
   const { text } = await runRecover(market.path, world.archive);
   assert.match(text, /orders.sqlite is damaged/);
   assert.doesNotMatch(text, /hash|is damaged.*is damaged/);

@@ -6,7 +6,6 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import Database from "better-sqlite3";
 import { repairAdvice } from "../../src/cli/diagnosis/repair-advice.ts";
 import { makeClusterStatus } from "../../src/health/cluster.test-support.ts";
 import { present } from "../../src/lib/assert.ts";
@@ -18,6 +17,7 @@ import { decideStart } from "../../src/recovery/entrances/decide-start.ts";
 import { FullCopyWriter } from "../../src/storage/archive/objects/full-copy.ts";
 import { MemoryObjects } from "../../src/storage/archive/objects/objects.test-support.ts";
 import { backUpWithLog } from "../../src/storage/backup/back-up-with-log.ts";
+import { executeSql } from "../../src/storage/sqlite/databases.test-support.ts";
 import { storeFile } from "../../src/storage/sqlite/file/damage.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
 import { BoxOffice } from "./box-office.ts";
@@ -47,9 +47,7 @@ test("a single-replica market can be recovered when its log is compacted and its
     async (subtest) => {
       const log = present((await listReplicaLogs(data))[0], "the log");
       const toggleDamage = () =>
-        new Database(storeFile(log.directory))
-          .exec("UPDATE answer_checksums SET checksum = ~checksum")
-          .close();
+        executeSql(storeFile(log.directory), "UPDATE answer_checksums SET checksum = ~checksum");
       const output = new FullCopyWriter(new MemoryObjects());
       t.after(() => output.discard());
       toggleDamage();

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import Database from "better-sqlite3";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { present } from "../../src/lib/assert.ts";
+import { openDatabase } from "../../src/storage/sqlite/databases.test-support.ts";
 import { assertReplicasAgree, type RecoveryFixture } from "./recovery.test-support.ts";
 
 export const replicaDatabasePath = (market: Market, name: string): string =>
@@ -15,10 +15,10 @@ export const replicaDatabasePath = (market: Market, name: string): string =>
  * Runs the SQL statement `change`, if given. Then checkpoints the database, so that all its data is in the main file.
  */
 export function alterDatabase(file: string, change?: string): void {
-  const database = new Database(file);
+  const database = openDatabase(file);
   try {
     if (change !== undefined) assert.ok(database.prepare(change).run().changes > 0, "something was altered");
-    database.pragma("wal_checkpoint(TRUNCATE)");
+    database.exec("PRAGMA wal_checkpoint(TRUNCATE)");
   } finally {
     database.close();
   }

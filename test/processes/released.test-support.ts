@@ -8,12 +8,13 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
-import Database from "better-sqlite3";
 import { call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { latestRules } from "../../src/app/schema.ts";
 import { currentDataDirectory } from "../../src/processes/supervisor/data-directory/successor.ts";
+import { openDatabase } from "../../src/storage/sqlite/databases.test-support.ts";
+import { prepare } from "../../src/storage/sqlite/tables/statements.ts";
 import {
   assertKeepsList,
   assertKeepsPurchase,
@@ -47,9 +48,9 @@ export function readOrderRows(
   data: string,
   replica = "order-1",
 ): readonly Readonly<Record<string, unknown>>[] {
-  const database = new Database(databasePath(data, replica));
+  const database = openDatabase(databasePath(data, replica));
   try {
-    return database.prepare<[], Record<string, unknown>>("SELECT * FROM orders ORDER BY number").all();
+    return prepare<[], Record<string, unknown>>(database, "SELECT * FROM orders ORDER BY number").all();
   } finally {
     database.close();
   }

@@ -25,7 +25,7 @@ for (const [manager, version] of Object.entries(versions))
     const project = await createProjectWith(t);
     const commit = (await tools.run("git -C bazaar.git rev-parse HEAD")).trim();
     const url = `git+file://${tools.directory}/bazaar.git#${commit}`;
-    const allowBuilds = { [`bazaar@${url}`]: true, "better-sqlite3": false };
+    const allowBuilds = { [`bazaar@${url}`]: true };
     writeFiles(project, {
       "shop.mjs": shopProgramSource,
       "pnpm-workspace.yaml": stringify({ allowBuilds }),

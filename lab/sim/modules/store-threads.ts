@@ -89,7 +89,7 @@ export function startThread(_entry: URL, options: WriterOptions | ReaderOptions)
     // describe the new file that replaced it.
     if (damage !== undefined && rows === openedRows) throw new StoreDamage(damage);
     if (failsToWrite && retryMs !== undefined)
-      throw new OperatingFailure("storage", `${path}: SQLITE_IOERR_FSYNC: disk I/O error`);
+      throw new OperatingFailure("storage", `${path}: SQLite error 1034: disk I/O error`);
   }
 
   /**

@@ -1,27 +1,29 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
-import Database from "better-sqlite3";
 import { goods, idempotencyKeyId, named, Shop } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { logIndex, term } from "../../lib/units.ts";
 import { counters } from "../../market/state/market.ts";
 import { allocationsSince } from "../../market/versions.ts";
 import { copyWholeSnapshot } from "../store/copying.test-support.ts";
+import { memoryDatabase, openDatabase } from "./databases.test-support.ts";
 import { Scratch } from "./scratch.test-support.ts";
 import { hasFormat, upgradeFile } from "./tables/file-upgrades.ts";
 import { allTablesSql } from "./tables/sql-schema.ts";
+import { hasResultCode } from "./tables/sqlite-error.ts";
+import { selectValue, transactional } from "./tables/statements.ts";
 
 async function openStore(t: TestContext) {
   const scratch = new Scratch();
   scratch.begin();
   t.after(() => scratch.end());
   const countBlobs = () => {
-    const database = new Database(scratch.file, { readonly: true });
+    const database = openDatabase(scratch.file, { readOnly: true });
     const counts = ["journal WHERE typeof(entries)", "answers WHERE typeof(reply)"].map((rows) =>
-      database.prepare(`SELECT count(*) FROM ${rows} = 'blob'`).pluck().get(),
+      selectValue(database, `SELECT count(*) FROM ${rows} = 'blob'`),
     );
-    assert.equal(database.pragma("integrity_check", { simple: true }), "ok");
+    assert.equal(selectValue(database, "PRAGMA integrity_check"), "ok");
     database.close();
     return counts;
   };
@@ -74,19 +76,22 @@ test("holds are stored as JSON until older programs refuse the market, and both 
 });
 
 test("a transaction that fails, as on a full disk, leaves the columns to be redeclared by the next", (t) => {
-  const database = new Database(":memory:").exec(allTablesSql);
+  const database = memoryDatabase(allTablesSql);
   t.after(() => database.close());
   const insert = database.prepare("INSERT INTO journal VALUES (1, 1, zeroblob(?))");
-  const write = database.transaction((bytes: number) => {
+  const write = transactional(database, (bytes: number) => {
     upgradeFile(database, "keyRuns");
     insert.run(bytes);
   });
-  database.pragma("max_page_count = 1000");
-  assert.throws(() => write(10_000_000), { code: "SQLITE_FULL" });
+  database.exec("PRAGMA max_page_count = 1000");
+  assert.throws(
+    () => write(10_000_000),
+    (error) => hasResultCode(error, "FULL"),
+  );
   assert.equal(hasFormat(database, "keyRuns"), false);
   write(1);
   assert.match(
-    String(database.prepare("SELECT sql FROM sqlite_schema WHERE name = 'journal'").pluck().get()),
+    String(selectValue(database, "SELECT sql FROM sqlite_schema WHERE name = 'journal'")),
     /entries ANY/,
   );
 });

@@ -1,6 +1,6 @@
 /** Reads pages of the change feed from the SQLite database. The time spent on one page is limited. */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
@@ -20,6 +20,7 @@ import { changeRangeFinder } from "./search/change-index.ts";
 import { customerJournalFinder } from "./search/search-finder.ts";
 import { changeSourcesReader } from "./tables/change-sources.ts";
 import { type JournalColumns, journalFromColumns } from "./tables/columns.ts";
+import { prepareColumn, transactional } from "./tables/statements.ts";
 
 /**
  * The time limit for reading one page of the change feed. After it, the page is returned with the changes found so far.
@@ -34,15 +35,16 @@ const rowsPerTimeCheck = 64;
 const positionsPerCustomerPage = 200_000;
 
 export function prepareChangeQuery(
-  database: Database.Database,
+  database: DatabaseSync,
   orderNumbered: (number: number) => OrderState | undefined,
 ): (filter: ChangesFilter) => ChangesPage {
   const { firstOrderAfter, positionFrom, within, stepsBackward } = changeSourcesReader(database);
   const rangesOf = changeRangeFinder(database);
   const journalRow = database.prepare("SELECT * FROM journal WHERE position = +?");
-  const journalPositionAfter = database
-    .prepare("SELECT position FROM journal WHERE position > +? ORDER BY position LIMIT 1")
-    .pluck();
+  const journalPositionAfter = prepareColumn(
+    database,
+    "SELECT position FROM journal WHERE position > +? ORDER BY position LIMIT 1",
+  );
   const { ofCustomer } = orderFinder(database);
   const openKeyFinder = keyFinder(database, "journal");
   const journalOf = customerJournalFinder(database);
@@ -92,7 +94,7 @@ export function prepareChangeQuery(
     ) as Position;
   }
 
-  return database.transaction((requested: ChangesFilter) => {
+  return transactional(database, (requested: ChangesFilter) => {
     const filter =
       requested.customer === undefined ? requested : { ...requested, through: searchEnd(requested) };
     const untilMs = performance.now() + pageTimeLimitMs;

@@ -2,13 +2,15 @@
  * Verifies the tables that are derived from the journal. The store's own writers derive them again, range by range, in a
  * *model* database in memory. So the check cannot disagree with the writers about what belongs there.
  */
-import Database from "better-sqlite3";
+import { DatabaseSync, type SQLInputValue } from "node:sqlite";
 import { writeZeroUnsigned } from "./file/unsigned-zero.ts";
 import { indexWriter } from "./indexes/index-writer.ts";
 import { type Check, checkInRanges } from "./scrub/check.ts";
 import { searchIndexCoverageReader } from "./search/search-tables.ts";
 import { journalIndexer } from "./search/search-writer.ts";
 import { allTablesSql } from "./tables/sql-schema.ts";
+import { hasResultCode, isSqliteError } from "./tables/sqlite-error.ts";
+import { prepareArrays, prepareColumn } from "./tables/statements.ts";
 import { appendOnlyWriters } from "./write-group.ts";
 
 interface DerivedTable {
@@ -32,7 +34,7 @@ const derivedTables: readonly DerivedTable[] = [
 ];
 
 export const checkDerivedTables: Check = (database, bounds, pace) => {
-  const model = writeZeroUnsigned(new Database(":memory:"));
+  const model = writeZeroUnsigned(new DatabaseSync(":memory:"));
   try {
     model.exec(allTablesSql);
     const { journal } = appendOnlyWriters(model, indexWriter(model));
@@ -55,7 +57,7 @@ export const checkDerivedTables: Check = (database, bounds, pace) => {
     return missing ?? tables.map((table) => table.findSurplus(bounds.position)).find(Boolean);
   } catch (error) {
     // Only the model is written. It refuses a row that has lost a field, even if the hash takes that field as 0.
-    if (!(error instanceof Database.SqliteError && error.code.startsWith("SQLITE_CONSTRAINT"))) throw error;
+    if (!(isSqliteError(error) && hasResultCode(error, "CONSTRAINT"))) throw error;
     return `a row of the journal is malformed (${error.message})`;
   } finally {
     model.close();
@@ -70,21 +72,20 @@ interface TableComparer {
 }
 
 function tableComparer(
-  database: Database.Database,
-  model: Database.Database,
+  database: DatabaseSync,
+  model: DatabaseSync,
   { name, columns, tolerates }: DerivedTable,
 ): TableComparer {
   const compared = ["position", ...columns];
-  const expected = model.prepare<[], unknown[]>(`SELECT ${compared.join()} FROM ${name}`).raw();
+  const expected = prepareArrays<[], SQLInputValue[]>(model, `SELECT ${compared.join()} FROM ${name}`);
   const stored = database.prepare(
     `SELECT 1 FROM ${name} WHERE ${compared.map((column) => `${column} IS +?`).join(" AND ")}`,
   );
   // Leaves out the rows that were written during the scrub, but not those beyond the journal's end.
-  const count = database
-    .prepare(
-      `SELECT count(*) FROM ${name} WHERE position <= +? OR position > (SELECT ifnull(max(position), 0) FROM journal)`,
-    )
-    .pluck();
+  const count = prepareColumn(
+    database,
+    `SELECT count(*) FROM ${name} WHERE position <= +? OR position > (SELECT ifnull(max(position), 0) FROM journal)`,
+  );
   let foundCount = 0;
   return {
     findMissing() {

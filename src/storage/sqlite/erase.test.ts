@@ -21,6 +21,7 @@ import { findAllOrders } from "../store/all-pages.test-support.ts";
 import { openForReading } from "./file/database.ts";
 import { Scratch } from "./scratch.test-support.ts";
 import { type JournalColumns, journalFromColumns } from "./tables/columns.ts";
+import { prepare, prepareColumn } from "./tables/statements.ts";
 
 const scratch = new Scratch();
 beforeEach(() => scratch.begin());
@@ -158,8 +159,8 @@ test("in a group of many journal rows, each erasure removes the texts before it 
   assert.deepEqual((await store.digest()).problems, []);
   await store.close();
   const database = openForReading(scratch.file);
-  const stored = database.prepare<[], JournalColumns>("SELECT * FROM journal ORDER BY position").all();
-  const indexed = database.prepare("SELECT position FROM journal_customers ORDER BY position").pluck().all();
+  const stored = prepare<[], JournalColumns>(database, "SELECT * FROM journal ORDER BY position").all();
+  const indexed = prepareColumn(database, "SELECT position FROM journal_customers ORDER BY position").all();
   database.close();
   const lastVisit = shop.journal.slice(-holdsPerVisit).map((row) => row.position);
   const withName = stored.filter((row) => /Ann|Bob/.test(JSON.stringify(journalFromColumns(row))));
@@ -179,7 +180,8 @@ longTest(
     const sale = { ...order(requestIdInSession(0), "sell", named("Lamp", 1)), customer: "Ann" };
     store.append(logIndex(1), term(1), shop.run([sale]).rows);
     await store.flush();
-    const reader = openForReading(scratch.file).exec("BEGIN; SELECT * FROM orders");
+    const reader = openForReading(scratch.file);
+    reader.exec("BEGIN; SELECT * FROM orders");
     const erasure: Command = {
       kind: "forget-customer",
       customer: "Ann",

@@ -3,7 +3,7 @@
  * (market/changes/erased-rows.ts).
  */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../app/schema.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
@@ -17,7 +17,6 @@ import { orderHash } from "../../market/tables/rows.ts";
 import { spellingRemover } from "./indexes/customer-spellings.ts";
 import { searchEraser } from "./search/search-eraser.ts";
 import { journalEntries, toColumn } from "./tables/binary-columns.ts";
-import { cachedStatement } from "./tables/cached-statement.ts";
 import {
   type JournalColumns,
   joinOrderDetailsSql,
@@ -25,6 +24,7 @@ import {
   type OrderColumns,
   orderFromColumns,
 } from "./tables/columns.ts";
+import { cachedStatement } from "./tables/statements.ts";
 
 /** Called for each changed row, with its hash before and after. */
 type RowChangeListener = (before: Hash128, after: Hash128) => void;
@@ -41,7 +41,7 @@ const fillerSql = (column: string): string =>
  * become shorter, SQLite moves other rows within the page, and leaves their old bytes in the page's unused space.
  */
 export function customerEraser(
-  database: Database.Database,
+  database: DatabaseSync,
 ): (journal: readonly JournalRow[], changed?: RowChangeListener) => void {
   const selectOrder = database.prepare(`SELECT * FROM orders ${joinOrderDetailsSql} WHERE number = +?`);
   const overwriteOrder = database.prepare(
@@ -107,7 +107,7 @@ export function customerEraser(
  * Returns a function that removes an order from the legacy index tables, which hold customers and references as plain
  * text. Those tables cover the orders placed before the database's format was upgraded (file-upgrades.ts).
  */
-function legacyIndexEraser(database: Database.Database): (order: OrderColumns) => void {
+function legacyIndexEraser(database: DatabaseSync): (order: OrderColumns) => void {
   const isTable = cachedStatement(
     database,
     "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 'customer_orders'",

@@ -1,15 +1,16 @@
 /** One journal row has the events of all orders of an erasure. That must not make each of these orders costly. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import Database from "better-sqlite3";
 import { goods, idempotencyKeyId, named, order, Shop } from "../../app/fixture.test-support.ts";
 import { type Command, latestRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { logIndex, orderNumber, term } from "../../lib/units.ts";
 import { referenceDigest } from "../../market/money/order-payment.ts";
+import { openDatabase } from "./databases.test-support.ts";
 import { paymentFinder } from "./indexes/payment-index.ts";
 import { Scratch } from "./scratch.test-support.ts";
 import { orderChangesLoader, orderChangesSelector } from "./tables/order-changes.ts";
+import { prepareColumn } from "./tables/statements.ts";
 
 test("erased orders cause no repeated work", async (t) => {
   const scratch = new Scratch();
@@ -40,7 +41,7 @@ test("erased orders cause no repeated work", async (t) => {
   }
   const states = await store.ordersNumbered(numbers);
   await store.close();
-  const database = new Database(scratch.file);
+  const database = openDatabase(scratch.file);
 
   await t.test("each erasure is decoded once, even if their orders alternate", ({ mock }) => {
     const [load, parse] = [orderChangesLoader(database), mock.method(JSON, "parse")];
@@ -60,7 +61,7 @@ test("erased orders cause no repeated work", async (t) => {
     }
   });
   await t.test("their fulfillment is not computed again", () => {
-    const changed = database.prepare("SELECT changed FROM order_fulfillment").pluck().all();
+    const changed = prepareColumn(database, "SELECT changed FROM order_fulfillment").all();
     assert.deepEqual(
       changed,
       numbers.map(() => null),

@@ -38,7 +38,7 @@ export function openFileSnapshot(dir: string, identity: ReplicaIdentity): FileSn
       ...entry,
       state: reading(() => snapshotState({ stateParts })),
       rows: async (table, cursor, maxBytes) => reading(() => queries.snapshotRows(table, cursor, maxBytes)),
-      close: async () => void database.close(),
+      close: async () => database[Symbol.dispose](),
     };
   } catch (error) {
     database.close();

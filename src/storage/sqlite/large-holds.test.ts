@@ -1,17 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import Database from "better-sqlite3";
 import * as fc from "fast-check";
 import { goods, idempotencyKeyId, named, requestIdInSession, Shop } from "../../app/fixture.test-support.ts";
 import { type Command, estimateCommandWork } from "../../app/schema.ts";
 import { logIndex, term } from "../../lib/units.ts";
 import { allocationsSince } from "../../market/versions.ts";
+import { memoryDatabase } from "./databases.test-support.ts";
 import { indexWriter } from "./indexes/index-writer.ts";
 import { revenueWriter } from "./revenue/revenue-writer.ts";
 import { searchIndexCoverageReader } from "./search/search-tables.ts";
 import { searchWriter } from "./search/search-writer.ts";
 import { EntryGroup } from "./tables/entry-group.ts";
 import { allTablesSql } from "./tables/sql-schema.ts";
+import { prepareColumn } from "./tables/statements.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 import { groupWriter } from "./write-group.ts";
 
@@ -73,7 +74,7 @@ test("a large hold in the reply to a request without a key counts until the repl
 
 test("the search index catches up with the changes of a large hold in steps of bounded size", () => {
   const { shop, command } = shopWithHold(45, 20, "Organic cotton shirt, navy, size ");
-  const database = new Database(":memory:").exec(allTablesSql);
+  const database = memoryDatabase(allTablesSql);
   const group = new EntryGroup();
   group.add(
     logIndex(1),
@@ -82,9 +83,10 @@ test("the search index catches up with the changes of a large hold in steps of b
   );
   groupWriter(database, indexWriter(database), revenueWriter(database))(group.seal());
   const [search, coverage] = [searchWriter(database), searchIndexCoverageReader(database)];
-  const bytesBetween = database
-    .prepare("SELECT total(length(entries)) FROM journal WHERE position > ? AND position <= ?")
-    .pluck();
+  const bytesBetween = prepareColumn(
+    database,
+    "SELECT total(length(entries)) FROM journal WHERE position > ? AND position <= ?",
+  );
   assert.equal(coverage().position, 0);
   while (search.isBehind) {
     const { position } = coverage();

@@ -4,7 +4,7 @@
  * the replica relies on the data. Only a scrub checks the history.
  */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { restoreMarket, schema } from "../../app/schema.ts";
 import { assert } from "../../lib/assert.ts";
 import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
@@ -18,6 +18,7 @@ import type { LoadedState } from "../store/port.ts";
 import { encodeRange } from "../store/row-ranges.ts";
 import { readSealedHash } from "./state-seal.ts";
 import { readTable } from "./tables/described-tables.ts";
+import { fileOf, selectValue } from "./tables/statements.ts";
 import {
   countersFromColumns,
   readLastPosition,
@@ -37,10 +38,10 @@ const itemsPerRange = 5_000;
 const reencodedBytesMax = 65_536;
 
 /** Loads the state, and must be called in a transaction. Throws any kind of error if the tables are inconsistent. */
-export function loadState(database: Database.Database): LoadedState {
+export function loadState(database: DatabaseSync): LoadedState {
   const { loadedHash, ...loaded } = readLoadedState(database);
   // `restoreMarket` also checks names, ids and counts, and the client sessions that stored replies refer to.
-  if (loaded.state !== undefined) verifyLoadedRows(database.name, restoreMarket(loaded.state), loadedHash);
+  if (loaded.state !== undefined) verifyLoadedRows(fileOf(database), restoreMarket(loaded.state), loadedHash);
   return loaded;
 }
 
@@ -50,7 +51,7 @@ export function loadState(database: Database.Database): LoadedState {
  * rows to the state, and validate the result with `restoreMarket` and `verifyLoadedRows`.
  */
 export function loadWithoutItems(
-  database: Database.Database,
+  database: DatabaseSync,
 ): LoadedState & { readonly ranges: ReadonlyMap<string, Uint8Array> } {
   const loaded = readLoadedState(database, schema.tables);
   const ranges = new Map<string, Uint8Array>();
@@ -67,16 +68,16 @@ export function loadWithoutItems(
  * Reads the next batch of items with ids above `after`. They are returned encoded (row-ranges.ts), because bytes pass
  * between threads much faster than objects.
  */
-export function readItemsAfter(database: Database.Database, after: number): Uint8Array {
+export function readItemsAfter(database: DatabaseSync, after: number): Uint8Array {
   const rows = readTable(database, itemsTable, { after, limit: itemsPerRange });
   return encodeRange(rows, itemsTable.row.write, Number.POSITIVE_INFINITY);
 }
 
 /** Reads the state without the rows of the tables in `leftEmpty`, and checks all but the rows of its tables. */
-export function readLoadedState(database: Database.Database, leftEmpty: readonly Table[] = []): LoadedState {
+export function readLoadedState(database: DatabaseSync, leftEmpty: readonly Table[] = []): LoadedState {
   const copying = readUnfinishedCopyHash(database) !== undefined;
   const row = readState(database);
-  const definition = database.prepare("SELECT definition FROM market").pluck().get() as string | null;
+  const definition = selectValue(database, "SELECT definition FROM market") as string | null;
   if (row === undefined) {
     assert(definition === null, "there is a market definition, but no state");
     if (!copying) assertTablesMatchCounters(database, { nextOrder: 0, position: 0 }, false);
@@ -104,7 +105,7 @@ function* reencoded<Row>(codec: Codec<Row>, rows: Iterable<Row>): Iterable<Row> 
 }
 
 function readMarketState(
-  database: Database.Database,
+  database: DatabaseSync,
   row: StateColumns,
   definition: string,
   copying: boolean,
@@ -127,7 +128,7 @@ function readMarketState(
  * another replica's state is being copied, the tables may be ahead of these counters.
  */
 function assertTablesMatchCounters(
-  database: Database.Database,
+  database: DatabaseSync,
   { nextOrder: next, position }: StateBounds,
   copying: boolean,
 ): void {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import type { DatabaseSync } from "node:sqlite";
 import { test } from "node:test";
-import Database from "better-sqlite3";
 import { testSeed } from "../../../scripts/test-seed.ts";
 import { goods, idempotencyKeyId, named, order, Shop } from "../../app/fixture.test-support.ts";
 import { type Command, decodeCommand, encodeCommand, latestRules } from "../../app/schema.ts";
@@ -14,6 +14,7 @@ import { hasMoneyChanges } from "../../market/money/purchase.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { findAllOrders } from "../store/all-pages.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
+import { memoryDatabase } from "./databases.test-support.ts";
 import { drawnShop } from "./drawn-shop.test-support.ts";
 import { reviewPurchasesAhead } from "./list-reader.ts";
 import { prepareOrderQueries } from "./order-queries.ts";
@@ -22,7 +23,7 @@ import type { ReadThread } from "./store-thread.ts";
 import { allTablesSql } from "./tables/sql-schema.ts";
 import { createMemoryDatabase, entriesWriter } from "./write-entries.test-support.ts";
 
-function openOrdersReader(database: Database.Database): () => Promise<readonly number[]> {
+function openOrdersReader(database: DatabaseSync): () => Promise<readonly number[]> {
   const { byFilter } = prepareOrderQueries(database, () => 0);
   const filter = { unsettled: true, mayNeedStaff: true, limit: 100_000 } as const;
   return async () =>
@@ -129,7 +130,7 @@ test("the cancelled orders and those with a debt equal a scan", async (t) => {
 
 test("a dropped purchase is read again only when another order names its payment, even one that was erased meanwhile", async (t) => {
   let statements = 0;
-  const database = new Database(":memory:", { verbose: () => statements++ }).exec(allTablesSql);
+  const database = memoryDatabase(allTablesSql, () => statements++);
   t.after(() => database.close());
   const [shop, write, read] = [new Shop(), entriesWriter(database), openOrdersReader(database)];
   const send = (...bodies: object[]): void =>
@@ -202,7 +203,7 @@ test("a dropped purchase is read again only when another order names its payment
 
 test("after the review in the background, the first list reads no settled purchase, and damage only ends the review", async (t) => {
   let statements = 0;
-  const database = new Database(":memory:", { verbose: () => statements++ }).exec(allTablesSql);
+  const database = memoryDatabase(allTablesSql, () => statements++);
   t.after(() => database.close());
   const shop = new Shop();
   const items = [{ name: "Rope", priceMinor: 5, quantity: 999 }];

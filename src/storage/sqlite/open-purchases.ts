@@ -8,7 +8,7 @@
  * The set is not stored, because each release may judge a purchase differently. So after a start, the list thread
  * reviews all old refunds once, in the background (list-reader.ts).
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { balanceOf, needOf } from "../../market/money/book/balance.ts";
@@ -19,6 +19,7 @@ import type { OrderState } from "../../market/tables/rows.ts";
 import { checkoutRow, type paymentFinder, uniteDescending } from "./indexes/payment-index.ts";
 import { sharedPaymentFinder } from "./indexes/shared-payments.ts";
 import { noStateFailure } from "./read-failures.ts";
+import { prepare } from "./tables/statements.ts";
 import { readState, readUnfinishedCopyHash } from "./tables/tables.ts";
 
 const ordersPerStep = 64;
@@ -40,11 +41,11 @@ type Finders = ReturnType<typeof paymentFinder> & {
 };
 
 export function openPurchaseFinder(
-  database: Database.Database,
+  database: DatabaseSync,
   read: (number: number) => OrderState | undefined,
   { ofReference, ofLaterDigest, withMoneyChange, isRefused }: Finders,
 ) {
-  const changesAfter = database.prepare<OrderChange, OrderChange>(changedOrdersSql);
+  const changesAfter = prepare<[OrderChange], OrderChange>(database, changedOrdersSql);
   /** Order numbers, ascending. While `loadStep` is still collecting them, they descend. */
   const candidates: number[] = [];
   /** The first orders of the purchases that have shared a payment. */

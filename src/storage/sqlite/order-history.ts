@@ -11,6 +11,7 @@ import { OperatingFailure } from "../../lib/failure.ts";
 import { orderNumber } from "../../lib/units.ts";
 import { countOrdersBelow } from "../../market/tables/skipped-orders.ts";
 import { openReadOnlyView, type ReadOnlyView } from "./read-only-view.ts";
+import { isSqliteError, isUnsafeIntegerError } from "./tables/sqlite-error.ts";
 
 /** How many orders the market had at a given time. */
 export interface OrderCount {
@@ -71,7 +72,7 @@ export function countOrders(
   try {
     return view && lists.map((times) => countOrdersAtTimes(view, times));
   } catch (error) {
-    if (!(error instanceof Error && error.name === "SqliteError")) throw error;
+    if (!isSqliteError(error) && !isUnsafeIntegerError(error)) throw error;
     return undefined;
   } finally {
     view?.close();

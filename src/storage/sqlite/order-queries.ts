@@ -3,7 +3,7 @@
  * So a page may be empty although more orders match; it says where to continue the search.
  */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { assert, present } from "../../lib/assert.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { referenceDigest } from "../../market/money/order-payment.ts";
@@ -22,6 +22,7 @@ import { usedItemFinder } from "./search/change-index.ts";
 import { searchFinder } from "./search/search-finder.ts";
 import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "./tables/columns.ts";
 import { orderChangesSelector } from "./tables/order-changes.ts";
+import { prepare, transactional } from "./tables/statements.ts";
 import { decodeOrder, type UndecodedOrder } from "./tables/undecoded-order.ts";
 
 /**
@@ -66,11 +67,14 @@ const pageTimeLimitMs = 50;
 const stepsPerTimeCheck = 64;
 
 export function prepareOrderQueries(
-  database: Database.Database,
+  database: DatabaseSync,
   now: () => number = () => performance.now(),
 ): OrderQueries {
-  const one = database.prepare(`${orderStatesSql} WHERE number = +?`);
-  const newest = database.prepare(`${orderStatesSql} WHERE number > +? AND number < +? ORDER BY number DESC`);
+  const one = prepare(database, `${orderStatesSql} WHERE number = +?`);
+  const newest = prepare(
+    database,
+    `${orderStatesSql} WHERE number > +? AND number < +? ORDER BY number DESC`,
+  );
   // Detects an order that is missing although its number has been assigned. One statement checks both the counter and
   // the orders, because the order may have been written since the caller's first look-up.
   const missingOrder = database.prepare(
@@ -190,7 +194,7 @@ export function prepareOrderQueries(
     byNumber,
     undecodedByNumber,
     // Read each page in one transaction, because the writer may meanwhile merge the sorted runs of the order index.
-    byFilter: database.transaction((filter) => {
+    byFilter: transactional(database, (filter) => {
       const page = new OrdersPageBuilder(filter);
       const untilMs = now() + pageTimeLimitMs;
       while ((filter.mayNeedStaff || filter.digest !== undefined) && !open.scanStep())

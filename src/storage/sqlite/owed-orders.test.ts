@@ -1,14 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import Database from "better-sqlite3";
+import { memoryDatabase } from "./databases.test-support.ts";
 import { negativeRefundFinder } from "./indexes/refund-finder.ts";
 import { allTablesSql } from "./tables/sql-schema.ts";
+import { prepare } from "./tables/statements.ts";
 
 test("the search for debts finds every reversal, and reads no other refund", (t) => {
   const statements: string[] = [];
-  const database = new Database(":memory:", { verbose: (sql) => statements.push(String(sql)) });
+  const database = memoryDatabase(allTablesSql, (sql) => statements.push(sql));
   t.after(() => database.close());
-  const find = negativeRefundFinder(database.exec(allTablesSql));
+  const find = negativeRefundFinder(database);
   // Each order has three events. Every seventh of the first 1,000 orders has a reversal.
   database.exec(`WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 8999)
     INSERT INTO order_events SELECT i / 3, i FROM n;
@@ -22,10 +23,9 @@ test("the search for debts finds every reversal, and reads no other refund", (t)
   assert.equal(first, 994);
   const reads = statements
     .filter((sql) => sql.startsWith("SELECT"))
-    .flatMap((sql) => database.prepare<[], { detail: string }>(`EXPLAIN QUERY PLAN ${sql}`).all())
+    .flatMap((sql) => prepare<[], { detail: string }>(database, `EXPLAIN QUERY PLAN ${sql}`).all())
     .map(({ detail }) => detail);
-  assert.deepEqual(reads.slice(0, 2), [
-    "SCAN refunds USING COVERING INDEX negative_refunds",
-    "SEARCH order_events USING COVERING INDEX order_events_by_position (position=?)",
-  ]);
+  // Before 3.55, SQLite does not call this partial index covering, although it reads no row of the table.
+  assert.match(reads[0] ?? "", /^SCAN refunds USING (COVERING )?INDEX negative_refunds$/);
+  assert.equal(reads[1], "SEARCH order_events USING COVERING INDEX order_events_by_position (position=?)");
 });

@@ -1,6 +1,6 @@
 /** The queries that a reader thread of the SQLite store can run. Their SQL statements are prepared once. */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../app/schema.ts";
 import { assert, present } from "../../lib/assert.ts";
 import type { OrderNumber } from "../../lib/units.ts";
@@ -25,20 +25,21 @@ import {
   keyAnswerFromColumns,
 } from "./tables/columns.ts";
 import { streamTable } from "./tables/described-tables.ts";
+import { prepareColumn, transactional } from "./tables/statements.ts";
 import { readRowsFrom, type StateBounds } from "./tables/tables.ts";
 
 export type ReaderQueries = ReturnType<typeof prepareQueries>;
 
-export function prepareQueries(database: Database.Database) {
+export function prepareQueries(database: DatabaseSync) {
   const orders = prepareOrderQueries(database);
   let snapshot: StateBounds | undefined;
   const journalRow = database.prepare("SELECT * FROM journal WHERE position = +?");
-  const countErasures = database.prepare("SELECT count(*) FROM erasures").pluck();
+  const countErasures = prepareColumn(database, "SELECT count(*) FROM erasures");
   let erasures: unknown;
   let unsent: Uint8Array[] = [];
   return {
-    load: database.transaction(() => loadState(database)),
-    loadWithoutItems: database.transaction(() => loadWithoutItems(database)),
+    load: transactional(database, () => loadState(database)),
+    loadWithoutItems: transactional(database, () => loadWithoutItems(database)),
     itemsAfter: (after: number) => readItemsAfter(database, after),
     orders: orders.byFilter,
     /** Returns where to continue. Damage only ends the review, because a market without a second copy must go on selling. */
@@ -80,7 +81,7 @@ export function prepareQueries(database: Database.Database) {
      * - Copying another replica's state into this store removes only rows that the copy itself added.
      * - If the file is quarantined, this connection keeps the old file open.
      */
-    openSnapshot: database.transaction((partBytes: number) => {
+    openSnapshot: transactional(database, (partBytes: number) => {
       erasures = countErasures.get();
       const { index, term, state, copying } = readLoadedState(database, schema.tables);
       if (copying || state === undefined) throw noStateFailure(copying);
@@ -109,12 +110,13 @@ export function prepareQueries(database: Database.Database) {
  * Returns a function that looks up the stored replies for idempotency keys, which are concatenated in `keys` at 16
  * bytes each. Most keys are new, so the result lists only those that were found, each with its index in `keys`.
  */
-function storedRepliesQuery(database: Database.Database) {
+function storedRepliesQuery(database: DatabaseSync) {
   const select = database.prepare(
     "SELECT * FROM answers LEFT JOIN batches USING (position) WHERE position = +? AND key = +?",
   );
   const openFinder = keyFinder(database, "answer");
-  return database.transaction(
+  return transactional(
+    database,
     (keys: Uint8Array): readonly (readonly [place: number, answer: StoredReply])[] => {
       const bytes = Buffer.from(keys.buffer, keys.byteOffset, keys.byteLength);
       const positionsOf = openFinder();
@@ -137,7 +139,7 @@ function storedRepliesQuery(database: Database.Database) {
  * Returns a function that reads the idempotency keys of the replies stored after a position, in batches that take a few
  * milliseconds each.
  */
-function idempotencyKeysQuery(database: Database.Database) {
+function idempotencyKeysQuery(database: DatabaseSync) {
   const select = database.prepare(
     "SELECT unhex(group_concat(hex(key), '')) AS keys, max(position) AS last, max(length(key) <> 16) AS isDamaged " +
       "FROM (SELECT key, position FROM answers WHERE position > +? ORDER BY position LIMIT 10000)",

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { statSync, writeFileSync } from "node:fs";
 import { afterEach, beforeEach, describe, it } from "node:test";
-import Database from "better-sqlite3";
 import { longTest } from "../../lib/depth.test-support.ts";
 import { position } from "../../lib/units.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { appendEntryRange, sampleRows } from "../store/sample-entries.test-support.ts";
+import { openDatabase } from "./databases.test-support.ts";
 import { openReadOnlyView } from "./read-only-view.ts";
 import { createFilledDatabase, failsWithWrongData, Scratch } from "./scratch.test-support.ts";
+import { selectValue } from "./tables/statements.ts";
 
 describe("a read-only view of a replica's database", () => {
   const scratch = new Scratch();
@@ -113,12 +114,12 @@ describe("a read-only view of a replica's database", () => {
 
   it("`openReadOnlyView` closes its SQLite connection when it fails to read the database", async () => {
     await createFilledDatabase(scratch, 5);
-    const database = new Database(scratch.file, { timeout: 0 });
+    const database = openDatabase(scratch.file, { timeout: 0 });
     database.exec("UPDATE state SET hashes = '['");
     assert.throws(() => openReadOnlyView(scratch.dir), failsWithWrongData(/cannot be read/));
     // This proves that the view closed its connection: the journal mode can be changed only while no other connection
     // is open.
-    assert.equal(database.pragma("journal_mode = DELETE", { simple: true }), "delete");
+    assert.equal(selectValue(database, "PRAGMA journal_mode = DELETE"), "delete");
     database.close();
   });
 });

@@ -5,7 +5,7 @@
  */
 
 import { existsSync } from "node:fs";
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import {
   type ItemId,
@@ -25,8 +25,8 @@ import { storeFile } from "./file/damage.ts";
 import { openFromOtherProcess, setUpOrClose } from "./file/database.ts";
 import { toReadFailure } from "./file/file-failure.ts";
 import { prepareOrderQueries } from "./order-queries.ts";
-import { selectValue } from "./tables/cached-statement.ts";
 import { readTable } from "./tables/described-tables.ts";
+import { prepareArrays, selectValue, transactional } from "./tables/statements.ts";
 import { allOrderStates, countersFromColumns, readState, readUnfinishedCopyHash } from "./tables/tables.ts";
 
 export interface ReadOnlyView {
@@ -78,7 +78,7 @@ export function openReadOnlyView(dir: string): ReadOnlyView | undefined {
   if (!existsSync(file)) return undefined;
   try {
     return setUpOrClose(openFromOtherProcess(file), (database) => {
-      const view = database.transaction(readView)(database);
+      const view = transactional(database, readView)(database);
       if (view === undefined) database.close();
       return view;
     });
@@ -87,9 +87,9 @@ export function openReadOnlyView(dir: string): ReadOnlyView | undefined {
   }
 }
 
-function readView(database: Database.Database): ReadOnlyView | undefined {
+function readView(database: DatabaseSync): ReadOnlyView | undefined {
   const state = readState(database);
-  const definition = database.prepare("SELECT definition FROM market").pluck().get();
+  const definition = selectValue(database, "SELECT definition FROM market");
   if (state === undefined || typeof definition !== "string") return undefined;
   const { position, nextOrder } = countersFromColumns(state);
   const selectOrder = database.prepare(
@@ -115,7 +115,7 @@ function readView(database: Database.Database): ReadOnlyView | undefined {
     skippedOrders: [...readTable(database, skippedOrdersTable)],
     definition: JSON.parse(definition) as MarketDefinition,
     copying: readUnfinishedCopyHash(database) !== undefined,
-    skus: new Map(database.prepare<[], [ItemId, string]>("SELECT item, sku FROM skus").raw().all()),
+    skus: new Map(prepareArrays<[], [ItemId, string]>(database, "SELECT item, sku FROM skus").all()),
     hasReturns: database.prepare("SELECT 1 FROM returns LIMIT 1").get() !== undefined,
     hasLocations: database.prepare("SELECT 1 FROM locations LIMIT 1").get() !== undefined,
     orders: (through) => ordersUpToPosition(database, nextOrder, through < position ? through : position),
@@ -125,12 +125,12 @@ function readView(database: Database.Database): ReadOnlyView | undefined {
       readChanges ??= prepareChangeQuery(database, prepareOrderQueries(database).byNumber);
       return readChanges(filter);
     },
-    close: () => database.close(),
+    close: () => database[Symbol.dispose](),
   };
 }
 
 function* ordersUpToPosition(
-  database: Database.Database,
+  database: DatabaseSync,
   nextOrder: OrderNumber,
   through: Position,
 ): Iterable<OrderState> {

@@ -2,7 +2,7 @@
  * A *scrub* verifies a whole database while it is in use. Whatever a query reads is either in the state hash, or is
  * recomputed here from rows that are. A replica's regular scrubs and `check --deep` both run this code.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../app/schema.ts";
 import { assert, present } from "../../lib/assert.ts";
 import type { Counters } from "../../market/values/counters.ts";
@@ -22,6 +22,7 @@ import { checkRevenue } from "./scrub/check-revenue.ts";
 import { checkDeclarations, checkIndexLayout, checkPages } from "./scrub/check-structure.ts";
 import type { Pace } from "./scrub/pace.ts";
 import { readTable } from "./tables/described-tables.ts";
+import { fileOf, prepareColumn, selectValue, transactional } from "./tables/statements.ts";
 import {
   allOrderStates,
   countersFromColumns,
@@ -32,7 +33,8 @@ import {
 } from "./tables/tables.ts";
 
 /** Repeats a start's checks of the counters, the sessions and the definition, which throw. */
-const checkFrame: Check = (database) => void database.transaction(readLoadedState)(database, schema.tables);
+const checkFrame: Check = (database) =>
+  void transactional(database, readLoadedState)(database, schema.tables);
 
 /** The checks that precede the state hash, and those of what it does not cover. Each may rely on those before it. */
 const structureChecks: readonly Check[] = [checkPages, checkDeclarations];
@@ -55,14 +57,14 @@ const hashAttemptsMax = 3;
  * `OperatingFailure` if there is no verdict: the store is empty or receives a copy, erasures interfered, the disk failed,
  * or `pace` threw one.
  */
-export function scrub(database: Database.Database, pace: Pace = () => {}): Digest {
+export function scrub(database: DatabaseSync, pace: Pace = () => {}): Digest {
   const paceOutsideTransaction: Pace = (isUrgent) => {
-    assert(!database.inTransaction, "a scrub rests only between transactions");
+    assert(!database.isTransaction, "a scrub rests only between transactions");
     pace(isUrgent);
   };
   let digest = unreadableDigest;
   try {
-    const bounds = database.transaction(readCounters)(database);
+    const bounds = transactional(database, readCounters)(database);
     digest = { ...digest, position: bounds.position, stored: bounds.hash };
     const run = (check: Check): void => {
       if (digest.problems.length > 0) return;
@@ -76,19 +78,19 @@ export function scrub(database: Database.Database, pace: Pace = () => {}): Diges
     if (isCopying(database)) throw noStateFailure(true);
     return digest;
   } catch (error) {
-    const failure = toReadFailure(database.name, error, true);
+    const failure = toReadFailure(fileOf(database), error, true);
     if (!(failure instanceof StoreDamage)) throw failure;
     return { ...digest, problems: [failure.message] };
   }
 }
 
-const isCopying = (database: Database.Database): boolean => readUnfinishedCopyHash(database) !== undefined;
+const isCopying = (database: DatabaseSync): boolean => readUnfinishedCopyHash(database) !== undefined;
 
 /** Call it in a transaction. */
-function readCounters(database: Database.Database): Counters {
+function readCounters(database: DatabaseSync): Counters {
   if (isCopying(database)) throw noStateFailure(true);
   const row = readState(database);
-  if (row === undefined && database.prepare("SELECT definition FROM market").pluck().get() === null)
+  if (row === undefined && selectValue(database, "SELECT definition FROM market") === null)
     throw noStateFailure(false);
   return countersFromColumns(present(row, "the market's state"));
 }
@@ -98,16 +100,16 @@ function readCounters(database: Database.Database): Counters {
  * that no transaction stays open. If an erasure may explain a mismatch, it starts over without rests, so as to finish
  * before the next erasure.
  */
-function computeDigest(database: Database.Database, pace: Pace, attempt = 1): Digest {
+function computeDigest(database: DatabaseSync, pace: Pace, attempt = 1): Digest {
   function* paced<Row>(rows: Iterable<Row>): Iterable<Row> {
     for (const row of rows) {
       pace(attempt > 1);
       yield row;
     }
   }
-  const countErasures = database.prepare("SELECT count(*) FROM erasures").pluck();
+  const countErasures = prepareColumn(database, "SELECT count(*) FROM erasures");
   const erasures = countErasures.get();
-  const { tables, omittedHash, ...state } = database.transaction(() => ({
+  const { tables, omittedHash, ...state } = transactional(database, () => ({
     counters: readCounters(database),
     sessionAnswers: [...readSessionAnswers(database)],
     ...condenseTables((table) => readTable(database, table)),

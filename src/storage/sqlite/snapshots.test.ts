@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import { afterEach, beforeEach, describe, it } from "node:test";
-import Database from "better-sqlite3";
 import { openMemoryStore } from "../store/memory-store.ts";
 import { appendEntryRange, sampleRows } from "../store/sample-entries.test-support.ts";
 import { snapshotState } from "../store/snapshot-state.ts";
+import { executeSql, openDatabase } from "./databases.test-support.ts";
 import { openFileSnapshot } from "./file-snapshot.ts";
 import { createFilledDatabase, failsWith, Scratch, sampleIdentity } from "./scratch.test-support.ts";
+import { selectValue } from "./tables/statements.ts";
 
 describe("snapshots of the SQLite store", () => {
   const scratch = new Scratch();
@@ -79,8 +80,8 @@ describe("snapshots of the SQLite store", () => {
   it("a snapshot's items are sent between threads in parts of limited size, so that the event loop is not blocked", async () => {
     await createFilledDatabase(scratch, 20);
     const count = 5_000;
-    const database = new Database(scratch.file);
-    const first = Number(database.prepare("SELECT next_item FROM state").pluck().get());
+    const database = openDatabase(scratch.file);
+    const first = Number(selectValue(database, "SELECT next_item FROM state"));
     database.exec(
       `WITH RECURSIVE ids(id) AS (VALUES(${first}) UNION ALL SELECT id + 1 FROM ids WHERE id < ${count})
       INSERT INTO items SELECT id, 'Item ' || id, 'Title ' || id, NULL, 1, 1, 0, 1, 1 FROM ids;
@@ -100,7 +101,7 @@ describe("snapshots of the SQLite store", () => {
   it("whoever decodes a snapshot refuses tables that contradict each other", async () => {
     await createFilledDatabase(scratch, 20);
     const store = await scratch.open();
-    new Database(scratch.file).exec("UPDATE items SET name = 'Lamp'").close();
+    executeSql(scratch.file, "UPDATE items SET name = 'Lamp'");
     const snapshot = await store.openSnapshot();
     assert.throws(() => snapshotState(snapshot), /two items have the same name/);
     assert.throws(() => openFileSnapshot(scratch.dir, sampleIdentity), /is damaged.*the same name/);

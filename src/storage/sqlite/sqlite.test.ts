@@ -5,7 +5,6 @@ import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterEach, beforeEach, describe, it } from "node:test";
-import Database from "better-sqlite3";
 import { latestRules } from "../../app/schema.ts";
 import { byDepth, isQuickRun, longTest } from "../../lib/depth.test-support.ts";
 import { OperatingFailure as Failure } from "../../lib/failure.ts";
@@ -26,9 +25,11 @@ import {
   sampleEntries,
   sampleRows,
 } from "../store/sample-entries.test-support.ts";
+import { openDatabase } from "./databases.test-support.ts";
 import { lockDirectory } from "./file/directory-lock.ts";
 import { prepareQueries } from "./queries.ts";
 import { createFilledDatabase, failsWithWrongData, Scratch } from "./scratch.test-support.ts";
+import { prepareColumn, selectValue } from "./tables/statements.ts";
 
 const conformanceScratch = new Scratch();
 const sqliteStoreSubject: StoreUnderTest = {
@@ -70,8 +71,8 @@ describe("the SQLite store's file", () => {
     "opening a database with an unknown format version fails, and names the supported formats",
     async () => {
       await createFilledDatabase(scratch, 5);
-      const database = new Database(scratch.file);
-      database.pragma("user_version = 99");
+      const database = openDatabase(scratch.file);
+      database.exec("PRAGMA user_version = 99");
       database.close();
       await assert.rejects(
         scratch.open(),
@@ -84,8 +85,8 @@ describe("the SQLite store's file", () => {
     "a database keeps format 3 under rules version 1, and is upgraded to format 5 when the market adopts newer rules",
     async () => {
       const formatOf = (): unknown => {
-        const database = new Database(scratch.file, { readonly: true });
-        const version = database.pragma("user_version", { simple: true });
+        const database = openDatabase(scratch.file, { readOnly: true });
+        const version = selectValue(database, "PRAGMA user_version");
         database.close();
         return version;
       };
@@ -117,10 +118,10 @@ describe("the SQLite store's file", () => {
     "opening a database fails if its market uses a rules version that this program does not know",
     async () => {
       await createFilledDatabase(scratch, 5);
-      const database = new Database(scratch.file);
+      const database = openDatabase(scratch.file);
       const later = latestRules + 1;
       database.exec(`INSERT OR REPLACE INTO rules VALUES (1, ${later}, 0)`);
-      database.pragma("user_version = 4");
+      database.exec("PRAGMA user_version = 4");
       database.close();
       const words = `uses rules version ${later}, but this program knows only versions 1 to ${latestRules}`;
       await assert.rejects(scratch.open(), failsWithWrongData(new RegExp(words)));
@@ -129,16 +130,16 @@ describe("the SQLite store's file", () => {
 
   longTest("opening an old database adds the tables that later rules versions introduced", async () => {
     await createFilledDatabase(scratch, 5);
-    const database = new Database(scratch.file);
+    const database = openDatabase(scratch.file);
     database.exec("DROP TABLE rules; DROP TABLE skus; DROP TABLE batches; DROP TABLE state_seal");
-    database.pragma("user_version = 3");
+    database.exec("PRAGMA user_version = 3");
     database.close();
     const { state } = await (await scratch.open()).load();
     assert.equal(state?.counters.rules, 1);
   });
 
   longTest("opening another program's SQLite database as a store fails", async () => {
-    const database = new Database(scratch.file);
+    const database = openDatabase(scratch.file);
     database.exec("CREATE TABLE notes (text)");
     database.close();
     await assert.rejects(scratch.open(), failsWithWrongData(/not a replica's/));
@@ -163,23 +164,20 @@ describe("the SQLite store's file", () => {
         model.append(logIndex(index), term(1), rows);
       }
       await store.flush();
-      const database = new Database(scratch.file, { readonly: true });
+      const database = openDatabase(scratch.file, { readOnly: true });
       try {
-        const numbers = database
-          .prepare("SELECT number FROM order_items WHERE item = 3 ORDER BY number DESC")
-          .pluck()
-          .all();
+        const numbers = prepareColumn(
+          database,
+          "SELECT number FROM order_items WHERE item = 3 ORDER BY number DESC",
+        ).all();
         const expected = await findAllOrders(model, { item: 3, limit: 100_000 });
         assert.deepEqual(
           numbers,
           expected.map(({ order }) => order.number),
         );
-        const name = database
-          .prepare("SELECT lines ->> '$[0].name' FROM orders WHERE number = 0")
-          .pluck()
-          .get();
+        const name = selectValue(database, "SELECT lines ->> '$[0].name' FROM orders WHERE number = 0");
         assert.ok(sampleDefinition.items.some((item) => item.name === name));
-        assert.equal(database.pragma("integrity_check", { simple: true }), "ok");
+        assert.equal(selectValue(database, "PRAGMA integrity_check"), "ok");
       } finally {
         database.close();
       }
@@ -214,7 +212,7 @@ describe("the SQLite store's file", () => {
     async () => {
       await createFilledDatabase(scratch, 5);
       const store = await scratch.open();
-      const database = new Database(scratch.file);
+      const database = openDatabase(scratch.file);
       database.exec("ALTER TABLE state RENAME TO elsewhere");
       await assert.rejects(store.orders({ limit: 1 }), { code: "storage" });
       await assert.rejects(store.revenue([0, 1]), { code: "storage" });
@@ -250,7 +248,7 @@ describe("the SQLite store's file", () => {
       const untouched = readFileSync(scratch.file);
       for (const [statement, problem] of alterations) {
         writeFileSync(scratch.file, untouched);
-        const altered = new Database(scratch.file);
+        const altered = openDatabase(scratch.file);
         assert.equal(altered.prepare(statement).run().changes, 1, statement);
         const digest = prepareQueries(altered).digest();
         altered.close();
@@ -265,7 +263,7 @@ describe("the SQLite store's file", () => {
     const entries = sampleEntries({ seed: 2, ordersPerEntry: 8 });
     store.append(logIndex(1), term(1), entries.next().value);
     await store.flush();
-    const database = new Database(scratch.file);
+    const database = openDatabase(scratch.file);
     database.exec("DROP TABLE items");
     database.close();
     store.append(logIndex(2), term(1), entries.next().value);

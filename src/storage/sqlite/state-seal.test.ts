@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import Database from "better-sqlite3";
 import * as fc from "fast-check";
 import { someCommand } from "../../../lab/features/commands.test-support.ts";
 import { goods, Shop } from "../../app/fixture.test-support.ts";
@@ -12,6 +11,7 @@ import { rowsIn } from "../../market/tables/table.ts";
 import { copyWholeSnapshot } from "../store/copying.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import { appendEntryRange, sampleRows } from "../store/sample-entries.test-support.ts";
+import { executeSql } from "./databases.test-support.ts";
 import { loadState } from "./load-state.ts";
 import { prepareQueries } from "./queries.ts";
 import { createFilledDatabase, Scratch } from "./scratch.test-support.ts";
@@ -99,7 +99,7 @@ test("a transaction of an older program removes the seal, and the next one of th
 longTest("a start quarantines a database whose stock was altered", async (t) => {
   const scratch = openScratch(t);
   await createFilledDatabase(scratch, 20);
-  new Database(scratch.file).exec("UPDATE items SET quantity = quantity + 8 WHERE id = 1").close();
+  executeSql(scratch.file, "UPDATE items SET quantity = quantity + 8 WHERE id = 1");
   const { setAside, market } = await scratch.openWithDetails();
   assert.match(setAside?.reason ?? "", /the stored hash does not match the items/);
   assert.equal(market.position, 0);

@@ -10,10 +10,11 @@
  * unverified, and its next transaction seals it. Seals outlive upgrades: a change to these hashes needs a new table.
  */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../app/schema.ts";
 import { formatHash, type Hash128, HashSum, hash128, parseHash } from "../../lib/hash128.ts";
 import type { StateAfterEntry } from "./tables/entry-group.ts";
+import { fileOf, prepareColumn } from "./tables/statements.ts";
 import { readUnfinishedCopyHash } from "./tables/tables.ts";
 import { loadedRowsPart, sealMismatch } from "./verify-loaded-rows.ts";
 
@@ -38,7 +39,7 @@ const frameQueries: Readonly<Record<string, string>> = Object.fromEntries([
 ]);
 
 /** Returns a function that sums the hashes of all rows of these named queries. */
-function queryHasher(database: Database.Database, queries: Readonly<Record<string, string>>): () => string {
+function queryHasher(database: DatabaseSync, queries: Readonly<Record<string, string>>): () => string {
   const statements = Object.entries(queries).map(([name, sql]) => [name, database.prepare(sql)] as const);
   return () => {
     const sum = new HashSum();
@@ -49,10 +50,10 @@ function queryHasher(database: Database.Database, queries: Readonly<Record<strin
 }
 
 /** Wraps `writeState`, so that it seals what it wrote. The rest of the transaction must not change the frame. */
-export function withSeal(database: Database.Database, writeState: StateWriter): StateWriter {
+export function withSeal(database: DatabaseSync, writeState: StateWriter): StateWriter {
   const hashDefinition = queryHasher(database, definitionQueries);
   const hashFrame = queryHasher(database, frameQueries);
-  const selectDefinitionHash = database.prepare("SELECT definition_hash FROM state_seal").pluck();
+  const selectDefinitionHash = prepareColumn<[], string>(database, "SELECT definition_hash FROM state_seal");
   const upsert = database.prepare("INSERT OR REPLACE INTO state_seal VALUES (1, ?, ?, ?)");
   return (state) => {
     // An unchanged definition keeps its hash. It may be long, and hashing it again would seal any damage to it.
@@ -67,14 +68,14 @@ export function withSeal(database: Database.Database, writeState: StateWriter): 
  * Returns what `hashOfRows` must be for the stored state, or `undefined` if the file has no seal or an unfinished copy.
  * Throws `StoreDamage` if the definition or the frame differs from the seal. Call it in a transaction.
  */
-export function readSealedHash(database: Database.Database): Hash128 | undefined {
+export function readSealedHash(database: DatabaseSync): Hash128 | undefined {
   const seal = database.prepare("SELECT * FROM state_seal").get() as SealColumns | undefined;
   if (seal === undefined || readUnfinishedCopyHash(database) !== undefined) return undefined;
   if (seal.definition_hash !== queryHasher(database, definitionQueries)())
-    throw sealMismatch(database.name, "the market's definition");
+    throw sealMismatch(fileOf(database), "the market's definition");
   if (seal.frame_hash !== queryHasher(database, frameQueries)())
-    throw sealMismatch(database.name, "the counters, the sessions and the list of index runs");
+    throw sealMismatch(fileOf(database), "the counters, the sessions and the list of index runs");
   const rowsHash = parseHash(seal.rows_hash);
-  if (rowsHash === undefined) throw sealMismatch(database.name, loadedRowsPart);
+  if (rowsHash === undefined) throw sealMismatch(fileOf(database), loadedRowsPart);
   return rowsHash;
 }

@@ -10,7 +10,7 @@
  * removed when that state is installed.
  */
 
-import Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { DecodeError } from "../../lib/bytes.ts";
@@ -27,10 +27,11 @@ import { trimFulfillments } from "./indexes/fulfillment-index.ts";
 import type { IndexWriter } from "./indexes/index-writer.ts";
 import { itemOrdersTrimmer } from "./indexes/item-orders.ts";
 import { trimRuns } from "./indexes/sorted-runs.ts";
-import { cachedStatement } from "./tables/cached-statement.ts";
 import { readTable, tableWriter } from "./tables/described-tables.ts";
 import { hasFormat } from "./tables/file-upgrades.ts";
 import { answersByKeySql } from "./tables/sql-schema.ts";
+import { hasResultCode } from "./tables/sqlite-error.ts";
+import { cachedStatement, transactional } from "./tables/statements.ts";
 import {
   countersFromColumns,
   readErasuresAfter,
@@ -74,10 +75,10 @@ export interface CopyWriter {
 }
 
 /** Creates the writer for state copies, and prepares all its statements once. */
-export function copyWriter(database: Database.Database, indexes: IndexWriter): CopyWriter {
+export function copyWriter(database: DatabaseSync, indexes: IndexWriter): CopyWriter {
   const tables = appendOnlyWriters(database, indexes);
   const inTransaction = <Args extends unknown[]>(step: (...args: Args) => void) =>
-    database.transaction(step).immediate;
+    transactional(database, step, "IMMEDIATE");
   const installState = inTransaction(stateInstaller(database, indexes));
   const discardCopied = inTransaction(() => {
     removeRowsBeyond(database, readOwnStateBounds(database));
@@ -129,7 +130,7 @@ export function copyWriter(database: Database.Database, indexes: IndexWriter): C
  * Drops the index of idempotency keys if the table of stored replies is still empty. Building the index once, after the
  * copy, is faster: the keys are random, so each insert would write to a random page of the growing index.
  */
-function dropAnswersIndex(database: Database.Database): void {
+function dropAnswersIndex(database: DatabaseSync): void {
   if (hasFormat(database, "orderRuns") && readLastPosition(database, "answers") === 0)
     database.exec("DROP INDEX IF EXISTS answers_by_key");
 }
@@ -138,23 +139,23 @@ function dropAnswersIndex(database: Database.Database): void {
  * Builds the SQL index of idempotency keys, if the file's format has one and it is missing. Call it outside any
  * transaction, because it switches SQLite to sorting in a temporary file, which takes fifty megabytes for a million keys.
  */
-export function buildAnswersIndex(database: Database.Database): void {
+export function buildAnswersIndex(database: DatabaseSync): void {
   if (hasFormat(database, "keyRuns")) return;
-  database.pragma("temp_store = FILE");
+  database.exec("PRAGMA temp_store = FILE");
   try {
     database.exec(answersByKeySql);
   } catch (error) {
-    if (!(error instanceof Database.SqliteError) || error.code !== "SQLITE_IOERR_GETTEMPPATH") throw error;
+    if (!hasResultCode(error, "IOERR_GETTEMPPATH")) throw error;
     // Sort in memory instead: there is no writable directory for temporary files, for example in a container that may
     // write only its data.
-    database.pragma("temp_store = MEMORY");
+    database.exec("PRAGMA temp_store = MEMORY");
     database.exec(answersByKeySql);
   } finally {
-    database.pragma("temp_store = MEMORY");
+    database.exec("PRAGMA temp_store = MEMORY");
   }
 }
 
-function readCopyProgress(database: Database.Database): CopyProgress {
+function readCopyProgress(database: DatabaseSync): CopyProgress {
   // The store already has all rows up to the position of its own state. So resume each table from at least that
   // position, even if the table's last row is older.
   const { position } = readOwnStateBounds(database);
@@ -169,7 +170,7 @@ function readCopyProgress(database: Database.Database): CopyProgress {
 }
 
 /** Returns the next order number and the position that the store had before the copy began. */
-function readOwnStateBounds(database: Database.Database): StateBounds {
+function readOwnStateBounds(database: DatabaseSync): StateBounds {
   const state = readState(database);
   return state === undefined ? { nextOrder: 0, position: 0 } : countersFromColumns(state);
 }
@@ -178,7 +179,7 @@ function readOwnStateBounds(database: Database.Database): StateBounds {
  * Returns the sum of the row hashes of the append-only tables, as they were before the copy began. The state hash is
  * the sum of all row hashes, so this subtracts the hashes of all other rows from it.
  */
-function appendOnlyHashBeforeCopy(database: Database.Database): Hash128 {
+function appendOnlyHashBeforeCopy(database: DatabaseSync): Hash128 {
   const state = readState(database);
   if (state === undefined) return new HashSum().value();
   const sum = new HashSum(countersFromColumns(state).hash);
@@ -188,17 +189,14 @@ function appendOnlyHashBeforeCopy(database: Database.Database): Hash128 {
   return sum.value();
 }
 
-function writeUnfinishedCopyHash(database: Database.Database, sum: Hash128): void {
+function writeUnfinishedCopyHash(database: DatabaseSync, sum: Hash128): void {
   cachedStatement(database, "INSERT OR REPLACE INTO copying VALUES (1, ?)").run(formatHash(sum));
 }
 
-const unfinishedCopyHashSum = (database: Database.Database): HashSum =>
+const unfinishedCopyHashSum = (database: DatabaseSync): HashSum =>
   new HashSum(present(readUnfinishedCopyHash(database), "the row in `copying`"));
 
-function stateInstaller(
-  database: Database.Database,
-  indexes: IndexWriter,
-): (installed: StateToInstall) => void {
+function stateInstaller(database: DatabaseSync, indexes: IndexWriter): (installed: StateToInstall) => void {
   const writeState = stateWriter(database, indexes);
   const described = schema.tables.map((table) => [table, tableWriter(database, table)] as const);
   const sessionAnswers = sessionAnswersWriter(database);
@@ -242,7 +240,7 @@ function stateInstaller(
 }
 
 /** Throws if the copied state is older than the store's own. A durable state must never be rolled back. */
-function refuseOlderState(database: Database.Database, { index, state: { counters } }: StateToInstall): void {
+function refuseOlderState(database: DatabaseSync, { index, state: { counters } }: StateToInstall): void {
   const own = readState(database);
   if (own === undefined) return;
   if (index < own.log_index || counters.nextOrder < own.next_order || counters.position < own.position) {
@@ -277,7 +275,7 @@ function verifyHash(sum: HashSum, loadedHash: Hash128, counters: Counters): void
 const tablesKeyedByPosition = ["cancellations", "journal", "answers"] as const;
 
 /** Deletes the copied rows that lie beyond these bounds from the append-only tables and their indexes. */
-function removeRowsBeyond(database: Database.Database, { nextOrder: orders, position }: StateBounds): void {
+function removeRowsBeyond(database: DatabaseSync, { nextOrder: orders, position }: StateBounds): void {
   const through = Math.max(...tablesKeyedByPosition.map((table) => readLastPosition(database, table)));
   if (readNextOrderNumber(database) <= orders && through <= position) return;
   const sum = unfinishedCopyHashSum(database);

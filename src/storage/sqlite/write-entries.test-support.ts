@@ -1,5 +1,5 @@
 /** Writes log entries to a database as the writer thread does, for tests that cannot afford threads. */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { logIndex, term } from "../../lib/units.ts";
 import type { RowChanges } from "../../market/state/state.ts";
 import { openForWriting } from "./file/database.ts";
@@ -9,16 +9,17 @@ import { sampleIdentity } from "./scratch.test-support.ts";
 import { changeIndexWriter } from "./search/change-index.ts";
 import { searchWriter } from "./search/search-writer.ts";
 import { EntryGroup } from "./tables/entry-group.ts";
+import { transactional } from "./tables/statements.ts";
 import { copyWriter } from "./write-copy.ts";
 import { groupWriter } from "./write-group.ts";
 
-export const openSampleDatabase = (file: string): Database.Database =>
+export const openSampleDatabase = (file: string): DatabaseSync =>
   openForWriting({ file, identity: sampleIdentity, create: false, checkpointPages: 1_000 });
 
-export const createMemoryDatabase = (): Database.Database => openSampleDatabase(":memory:");
+export const createMemoryDatabase = (): DatabaseSync => openSampleDatabase(":memory:");
 
 /** Returns a function that writes entries in one transaction. Their positions serve as log indexes. */
-export function entriesWriter(database: Database.Database): (entries: readonly RowChanges[]) => void {
+export function entriesWriter(database: DatabaseSync): (entries: readonly RowChanges[]) => void {
   const [indexes, search] = [indexWriter(database), searchWriter(database)];
   // Store the revenue sums at once, so that short histories have some.
   const revenue = revenueWriter(database, { stored: 1, step: 1_000 });
@@ -31,6 +32,6 @@ export function entriesWriter(database: Database.Database): (entries: readonly R
     for (const rows of entries) group.add(logIndex(rows.counters.position), term(1), rows);
     write(group.seal());
     for (const lagging of [revenue, search, changes])
-      while (lagging.isBehind) database.transaction(lagging.step)();
+      while (lagging.isBehind) transactional(database, lagging.step)();
   };
 }

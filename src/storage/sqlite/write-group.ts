@@ -1,6 +1,6 @@
 /** Writes the rows of one group of log entries to the SQLite tables, in one transaction. */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { ByteReader, DecodeError } from "../../lib/bytes.ts";
@@ -27,6 +27,7 @@ import { tableWriter } from "./tables/described-tables.ts";
 import { changedRowsOf, journalOf, type SealedGroup, type StateAfterEntry } from "./tables/entry-group.ts";
 import { hasFormat } from "./tables/file-upgrades.ts";
 import { linesToJson } from "./tables/order-lines-json.ts";
+import { transactional } from "./tables/statements.ts";
 
 /** The journal is decoded this many rows at a time, so that few decoded rows are in the heap at once. */
 const journalRowsPerChunk = 200;
@@ -36,7 +37,7 @@ const journalRowsPerChunk = 200;
  * prepared once.
  */
 export function groupWriter(
-  database: Database.Database,
+  database: DatabaseSync,
   indexes: IndexWriter,
   revenue: RevenueWriter,
   search: SearchWriter = searchWriter(database),
@@ -72,29 +73,33 @@ export function groupWriter(
       (answer.id.kind === "key" ? tables.answers : sessionAnswers).add(answer);
     }
   }
-  return database.transaction((group: SealedGroup) => {
-    if (group.state.counters.rules >= allocationsSince) indexes.upgradeFile("keyRuns");
-    search.step();
-    addOrders(new ByteReader(group.orders));
-    tables.orders.end();
-    for (const row of group.cancellations) tables.cancellations.add(row);
-    tables.cancellations.end();
-    addJournal(group);
-    tables.journal.end();
-    // Erasures come last, because they change rows that must already be in the tables and in the search index.
-    if (group.hasErasure) erase(journalOf(group));
-    for (const changes of group.tables) {
-      const writer = present(described.get(changes.table), changes.table);
-      writer.remove(changes.removed);
-      writer.put(changedRowsOf(group, changes));
-    }
-    for (const { session, first, last } of group.forgotten) forget.run(session, first, last);
-    addAnswers(new ByteReader(group.answers));
-    tables.answers.end();
-    sessionAnswers.end();
-    writeState(group.state);
-    if (!revenue.isBehind) revenue.step();
-  }).immediate;
+  return transactional(
+    database,
+    (group: SealedGroup) => {
+      if (group.state.counters.rules >= allocationsSince) indexes.upgradeFile("keyRuns");
+      search.step();
+      addOrders(new ByteReader(group.orders));
+      tables.orders.end();
+      for (const row of group.cancellations) tables.cancellations.add(row);
+      tables.cancellations.end();
+      addJournal(group);
+      tables.journal.end();
+      // Erasures come last, because they change rows that must already be in the tables and in the search index.
+      if (group.hasErasure) erase(journalOf(group));
+      for (const changes of group.tables) {
+        const writer = present(described.get(changes.table), changes.table);
+        writer.remove(changes.removed);
+        writer.put(changedRowsOf(group, changes));
+      }
+      for (const { session, first, last } of group.forgotten) forget.run(session, first, last);
+      addAnswers(new ByteReader(group.answers));
+      tables.answers.end();
+      sessionAnswers.end();
+      writeState(group.state);
+      if (!revenue.isBehind) revenue.step();
+    },
+    "IMMEDIATE",
+  );
 }
 
 /**
@@ -102,7 +107,7 @@ export function groupWriter(
  * cancellation of the same order throws `DecodeError`.
  */
 export function appendOnlyWriters(
-  database: Database.Database,
+  database: DatabaseSync,
   indexes: IndexWriter,
 ): { readonly [Table in AppendOnlyTable]: RowWriter<AppendOnlyRows[Table]> } {
   // `side` and `shape` each have two possible texts. Bind a flag and let SQL choose the text, because a number is
@@ -230,7 +235,7 @@ function answerColumns({ body, tick, outcome }: StoredReply, isBinary?: (reply: 
   ] as const;
 }
 
-export function sessionAnswersWriter(database: Database.Database): RowWriter<StoredReply> {
+export function sessionAnswersWriter(database: DatabaseSync): RowWriter<StoredReply> {
   const { add, end } = bulkInsert(database, "session_answers", Array(8).fill("?"));
   return {
     add(answer) {
@@ -245,10 +250,7 @@ export function sessionAnswersWriter(database: Database.Database): RowWriter<Sto
  * Returns a function that writes the state's log index, counters and seal. If the market has adopted a rules version
  * above 1, it also upgrades the file to the format `orderRuns`, in the same transaction.
  */
-export function stateWriter(
-  database: Database.Database,
-  indexes: IndexWriter,
-): (state: StateAfterEntry) => void {
+export function stateWriter(database: DatabaseSync, indexes: IndexWriter): (state: StateAfterEntry) => void {
   const define = database.prepare("UPDATE market SET definition = ?");
   const upsert = database.prepare("INSERT OR REPLACE INTO state VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?)");
   const setClock = database.prepare("INSERT OR REPLACE INTO clock VALUES (1, ?)");

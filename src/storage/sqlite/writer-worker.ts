@@ -6,8 +6,8 @@
  * it succeeds, and later calls wait.
  */
 
+import type { DatabaseSync } from "node:sqlite";
 import { parentPort, workerData } from "node:worker_threads";
-import Database from "better-sqlite3";
 import { schema } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { DecodeError } from "../../lib/bytes.ts";
@@ -26,6 +26,8 @@ import { type RevenueWriter, revenueWriter } from "./revenue/revenue-writer.ts";
 import { type ChangeIndexWriter, changeIndexWriter } from "./search/change-index.ts";
 import { type SearchWriter, searchWriter } from "./search/search-writer.ts";
 import type { SealedGroup } from "./tables/entry-group.ts";
+import { isSqliteError } from "./tables/sqlite-error.ts";
+import { selectValue, transactional } from "./tables/statements.ts";
 import { readState, readUnfinishedCopyHash } from "./tables/tables.ts";
 import { CopyMismatch, type CopyWriter, copyWriter, type StateToInstall } from "./write-copy.ts";
 import { groupWriter } from "./write-group.ts";
@@ -71,7 +73,7 @@ const sale = { bytes: 64 * 1024, pauseMs: 3_000 } as const;
 const truncation = { waitMs: 50, retryMs: 1_000 } as const;
 
 const waitingCalls: ThreadCall[] = [];
-let database: Database.Database | undefined;
+let database: DatabaseSync | undefined;
 let writeGroup: (group: SealedGroup) => void;
 let stateCopyWriter: CopyWriter;
 let revenue: RevenueWriter;
@@ -99,7 +101,7 @@ const writerCalls = {
     const index = logIndex(state?.log_index ?? 0);
     let otherRows = 0;
     for (const { name } of schema.featureTables)
-      otherRows += Number(database.prepare(`SELECT count(*) FROM "${name}"`).pluck().get());
+      otherRows += Number(selectValue(database, `SELECT count(*) FROM "${name}"`));
     const size = { items: (state?.next_item ?? 1) - 1, otherRows };
     return { index, size, copying: readUnfinishedCopyHash(database) !== undefined };
   },
@@ -131,9 +133,10 @@ const allCalls = {
   catchUp(): void {
     const lagging = firstLagging();
     try {
-      if (lagging !== undefined) present(database, "an open file").transaction(lagging.step).immediate();
+      if (lagging !== undefined)
+        transactional(present(database, "an open file"), lagging.step, "IMMEDIATE")();
     } catch (error) {
-      if (lagging !== changeIndex || error instanceof Database.SqliteError) throw error;
+      if (lagging !== changeIndex || isSqliteError(error)) throw error;
       // A bug would stop every replica at the same row. Reads work without this index, and a scrub finds a damaged row.
       isChangeIndexStopped = true;
       const message = `stopped indexing changes until its next start, so some reads will get slower (${String(error)})`;
@@ -179,7 +182,7 @@ function runCopyStep(step: () => void): CopyStep {
  * Creates the objects that write tables and indexes. They must be recreated after a failed transaction or a state copy,
  * because they may hold rows in memory that the database no longer has.
  */
-function createWriters(opened: Database.Database): void {
+function createWriters(opened: DatabaseSync): void {
   // The writers of new log entries and of state copies must share one index writer, because it keeps the progress of
   // index merges in memory.
   const indexes = indexWriter(opened);
@@ -204,7 +207,7 @@ function executeCalls(): void {
   for (let call = waitingCalls[0]; call !== undefined; call = waitingCalls[0]) {
     try {
       if (options.pagesMax !== undefined)
-        database?.pragma(`max_page_count = ${Atomics.load(options.pagesMax, 0) || 0xffff_fffe}`);
+        database?.exec(`PRAGMA max_page_count = ${Atomics.load(options.pagesMax, 0) || 0xffff_fffe}`);
       const run = allCalls[call.name as keyof typeof allCalls] as (...args: readonly unknown[]) => unknown;
       const result = run(...call.args);
       setDiskFull(false);
@@ -235,9 +238,9 @@ function setDiskFull(full: boolean): void {
  * Copies the contents of SQLite's write-ahead log into the database, ignoring errors. The write-ahead log can then be
  * reused from its start, without needing new disk space. Returns whether it succeeded.
  */
-function checkpoint(opened: Database.Database, mode: "PASSIVE" | "TRUNCATE" = "PASSIVE"): boolean {
+function checkpoint(opened: DatabaseSync, mode: "PASSIVE" | "TRUNCATE" = "PASSIVE"): boolean {
   try {
-    return opened.pragma(`wal_checkpoint(${mode})`, { simple: true }) === 0;
+    return selectValue(opened, `PRAGMA wal_checkpoint(${mode})`) === 0;
   } catch {
     // The checkpoint needs disk space too. Any other error will show up in the next transaction.
     return false;
@@ -248,12 +251,12 @@ function checkpoint(opened: Database.Database, mode: "PASSIVE" | "TRUNCATE" = "P
  * Empties the write-ahead log. A long read, such as a scrub's, prevents that. Waiting for it would hold up all writes, so
  * the truncation is retried until it succeeds.
  */
-function truncateLog(opened: Database.Database): void {
+function truncateLog(opened: DatabaseSync): void {
   clearTimeout(truncationTimer);
-  const usualWaitMs = Number(opened.pragma("busy_timeout", { simple: true }));
-  opened.pragma(`busy_timeout = ${truncation.waitMs}`);
+  const usualWaitMs = Number(selectValue(opened, "PRAGMA busy_timeout"));
+  opened.exec(`PRAGMA busy_timeout = ${truncation.waitMs}`);
   if (!checkpoint(opened, "TRUNCATE")) truncationTimer = setTimeout(truncateLog, truncation.retryMs, opened);
-  opened.pragma(`busy_timeout = ${usualWaitMs}`);
+  opened.exec(`PRAGMA busy_timeout = ${usualWaitMs}`);
 }
 
 function close(): void {

@@ -7,7 +7,6 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { test } from "node:test";
-import Database from "better-sqlite3";
 import type { Answer } from "../../../lab/harness/http.ts";
 import type { Market } from "../../../lab/harness/market.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
@@ -15,6 +14,7 @@ import { logFiles, readUsedSegments, type Segment } from "../../../lab/torture/l
 import { failSync, whyCannotInjectSyncFaults } from "../../../lab/torture/sync-faults.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { fullTest } from "../../../src/lib/depth.test-support.ts";
+import { openDatabase } from "../../../src/storage/sqlite/databases.test-support.ts";
 import { proveCatchUp } from "../../proof/catch-up.ts";
 import { Findings } from "../../proof/findings.ts";
 import {
@@ -92,7 +92,7 @@ test("`check --deep` identifies a replica with an altered order, and `repair` re
   const victim = await firstFollower(market);
   const database = replicaDatabasePath(market, victim);
   const isWritten = (): boolean => {
-    const reader = new Database(database, { readonly: true });
+    const reader = openDatabase(database, { readOnly: true });
     try {
       return reader.prepare("SELECT 1 FROM orders WHERE number = 42").get() !== undefined;
     } finally {

@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import Database from "better-sqlite3";
 import { call, dataOf } from "../../../lab/harness/http.ts";
 import type { Market, MarketOptions } from "../../../lab/harness/market.ts";
 import { bazaar } from "../../../lab/harness/processes.ts";
@@ -16,6 +15,7 @@ import {
   hasPostgres,
   PostgresCluster,
 } from "../../../src/replication/external/postgres/postgres-cluster.test-support.ts";
+import { openDatabase } from "../../../src/storage/sqlite/databases.test-support.ts";
 import { drawFlips, flipBit } from "../../damage/bit-flips.ts";
 import { waitUntilArchiveCaughtUp } from "../archive.test-support.ts";
 import { alterDatabase, replicaDatabasePath } from "../database-damage.test-support.ts";
@@ -146,7 +146,7 @@ fullTest("a start finds an altered item, and the regular first scrub finds a los
 function flipDrawnBit(t: TestContext, file: string, table: string): void {
   const seed = Number(process.env.BAZAAR_TEST_SEED ?? 1);
   const readRows = (): unknown => {
-    const database = new Database(file);
+    const database = openDatabase(file);
     try {
       return database.prepare(`SELECT * FROM ${table}`).all();
     } catch (error) {

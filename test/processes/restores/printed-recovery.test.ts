@@ -19,14 +19,15 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import Database from "better-sqlite3";
 import { eventually } from "../../../lab/harness/wait.ts";
 import { readUsedSegments } from "../../../lab/torture/log-damage.ts";
 import { ResizableDisk, whyCannotMount } from "../../../lab/torture/resizable-disk.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { fullTest } from "../../../src/lib/depth.test-support.ts";
 import { hasEtcd, startEtcd } from "../../../src/replication/external/etcd/etcd-cluster.test-support.ts";
+import { openDatabase } from "../../../src/storage/sqlite/databases.test-support.ts";
 import { damageMarkPath, quarantineStore, storeFile } from "../../../src/storage/sqlite/file/damage.ts";
+import { prepareColumn, selectValue } from "../../../src/storage/sqlite/tables/statements.ts";
 import { alterDatabase } from "../database-damage.test-support.ts";
 import { isFullDepth, registerCleanup, temporaryDirectory } from "../market.test-support.ts";
 import { archiveDirectory, backupFiles, Operator } from "./printed-recovery.test-support.ts";
@@ -34,11 +35,8 @@ import { archiveDirectory, backupFiles, Operator } from "./printed-recovery.test
 /** Overwrites the root page of a table or an index. */
 function corruptRootPage(replica: string, name: string): void {
   const file = storeFile(replica);
-  const database = new Database(file);
-  const page = database
-    .prepare("SELECT rootpage FROM sqlite_schema WHERE name = ?")
-    .pluck()
-    .get(name) as number;
+  const database = openDatabase(file);
+  const page = selectValue(database, "SELECT rootpage FROM sqlite_schema WHERE name = ?", name) as number;
   database.close();
   writeFileSync(file, readFileSync(file).fill(0x5a, (page - 1) * 4_096, page * 4_096));
 }
@@ -51,15 +49,13 @@ function corruptRootPage(replica: string, name: string): void {
 async function corruptOldOrdersPage(operator: Operator): Promise<void> {
   assert.ok(await operator.placeOrders());
   const file = storeFile(firstReplicaDirectory(operator));
-  const database = new Database(file, { readonly: true });
-  const countOrders = database.prepare("SELECT count(*) FROM orders").pluck();
+  const database = openDatabase(file, { readOnly: true });
+  const countOrders = prepareColumn(database, "SELECT count(*) FROM orders");
   await eventually("the new order in the file", () => countOrders.get() === operator.orders.length, 60_000);
-  const offset = database
-    .prepare(
-      "SELECT pgoffset FROM dbstat WHERE name = 'orders' AND pagetype = 'leaf' ORDER BY path LIMIT 1, 1",
-    )
-    .pluck()
-    .get() as number;
+  const offset = selectValue(
+    database,
+    "SELECT pgoffset FROM dbstat WHERE name = 'orders' AND pagetype = 'leaf' ORDER BY path LIMIT 1, 1",
+  ) as number;
   database.close();
   const descriptor = openSync(file, "r+");
   writeSync(descriptor, Buffer.alloc(4_096, 0x5a), 0, 4_096, present(offset, "a second page of orders"));

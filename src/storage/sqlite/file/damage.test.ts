@@ -9,12 +9,13 @@ import {
   writeFileSync,
   writeSync,
 } from "node:fs";
+import type { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, it } from "node:test";
-import Database from "better-sqlite3";
 import { orderNumber } from "../../../lib/units.ts";
 import { assertSameState } from "../../store/conformance.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import { appendEntryRange, sampleRows } from "../../store/sample-entries.test-support.ts";
+import { openDatabase } from "../databases.test-support.ts";
 import { quarantineStore } from "../open-sqlite-store.ts";
 import { prepareQueries } from "../queries.ts";
 import {
@@ -23,6 +24,7 @@ import {
   Scratch,
   sampleIdentity,
 } from "../scratch.test-support.ts";
+import { prepareColumn } from "../tables/statements.ts";
 import { StoreDamage, storeFile } from "./damage.ts";
 import { openForReading, openForWriting } from "./database.ts";
 import { toReadFailure } from "./file-failure.ts";
@@ -35,7 +37,7 @@ describe("a damaged SQLite store", () => {
   const mark = (): string => `${scratch.file}.damaged`;
 
   function alter(statement: string): void {
-    const database = new Database(scratch.file);
+    const database = openDatabase(scratch.file);
     database.exec(statement);
     database.close();
   }
@@ -45,11 +47,11 @@ describe("a damaged SQLite store", () => {
    * store reads it at startup.
    */
   function overwrite(table: string): void {
-    const database = new Database(scratch.file);
-    const leaves = database
-      .prepare("SELECT pageno FROM dbstat WHERE name = ? AND pagetype = 'leaf' ORDER BY path")
-      .pluck()
-      .all(table) as number[];
+    const database = openDatabase(scratch.file);
+    const leaves = prepareColumn(
+      database,
+      "SELECT pageno FROM dbstat WHERE name = ? AND pagetype = 'leaf' ORDER BY path",
+    ).all(table) as number[];
     const pages = table === "orders" ? leaves.slice(0, -1) : leaves;
     database.close();
     assert.ok(pages.length > 0, `${table} has several pages`);
@@ -117,7 +119,7 @@ describe("a damaged SQLite store", () => {
       damage();
       const { file } = scratch;
       const open = (): void => {
-        let reading: Database.Database | undefined;
+        let reading: DatabaseSync | undefined;
         try {
           openForWriting({ file, identity: sampleIdentity, create: false, checkpointPages: 100 }).close();
           reading = openForReading(file);
@@ -231,9 +233,9 @@ describe("a damaged SQLite store", () => {
     const database = openForReading(scratch.file);
     try {
       const { keysAfter } = prepareQueries(database);
-      const stored = database.prepare("SELECT key FROM answers").pluck().all() as Buffer[];
+      const stored = prepareColumn(database, "SELECT key FROM answers").all() as Uint8Array[];
       const found = keysAfter(0);
-      assert.deepEqual(found?.keys, Buffer.concat(stored));
+      assert.deepEqual(found?.keys, new Uint8Array(Buffer.concat(stored)));
       assert.equal(keysAfter(found?.last ?? 0), undefined);
       alter("UPDATE answers SET key = substr(key, 2) WHERE position = (SELECT min(position) FROM answers)");
       assert.throws(() => keysAfter(0), /does not have 16 bytes/);

@@ -2,19 +2,21 @@
  * Opens a replica's database file, and refuses a file of another format or another replica. The tables are in
  * sql-schema.ts.
  *
- * The store's SQL writes parameters in `WHERE` and `LIMIT` clauses as `+?` instead of `?`. The driver's SQLite is built
- * with STAT4, and so recompiles a statement whenever a plain parameter that could change its plan is bound (see
- * sqlite3_prepare_v2). Recompiling takes ten to twenty times as long as finding a row.
+ * The store's SQL writes parameters in `WHERE` and `LIMIT` clauses as `+?` instead of `?`. SQLite recompiles a statement
+ * whenever a plain parameter that could change its plan is bound (see sqlite3_prepare_v2): a limit, a column in the
+ * condition of a partial index, and in a build with STAT4 any indexed column. Recompiling takes ten to twenty times as
+ * long as finding a row.
  */
 
 import { closeSync, existsSync, fstatSync, openSync, readSync } from "node:fs";
-import Database from "better-sqlite3";
+import { DatabaseSync } from "node:sqlite";
 import { latestRules, supportsRulesVersion } from "../../../app/schema.ts";
 import { OperatingFailure } from "../../../lib/failure.ts";
 import { backfillClockSteps } from "../indexes/clock-steps.ts";
 import { backfillCustomerSpellings } from "../indexes/customer-spellings.ts";
 import { keepIntegrityCheckComplete } from "../tables/edit-schema.ts";
 import { allTablesSql, applicationId, fileFormats, laterTablesSql } from "../tables/sql-schema.ts";
+import { prepareColumn, selectValue, transactional } from "../tables/statements.ts";
 import { readState } from "../tables/tables.ts";
 import { StoreDamage } from "./damage.ts";
 import { writeZeroUnsigned } from "./unsigned-zero.ts";
@@ -46,25 +48,25 @@ const pageBytes = 4_096;
  * damaged, `OperatingFailure("wrong-data")` if it has another format or belongs to another replica, and SQLite's
  * own errors.
  */
-export function openForWriting(options: DatabaseOptions): Database.Database {
+export function openForWriting(options: DatabaseOptions): DatabaseSync {
   const { file, checkpointPages } = options;
   refuseNonSqliteFile(file);
-  return setUpOrClose(writeZeroUnsigned(new Database(file, { timeout: 5_000 })), (database) => {
+  return setUpOrClose(writeZeroUnsigned(new DatabaseSync(file, { timeout: 5_000 })), (database) => {
     // The header is checked before the first write, so that a file of another program is not changed.
     const empty = checkHeader(database, file);
-    database.pragma("journal_mode = WAL");
+    database.exec("PRAGMA journal_mode = WAL");
     // Sync every commit, so that it is durable. That is affordable because transactions are few: each contains
     // everything that has accumulated since the last one.
-    database.pragma("synchronous = FULL");
+    database.exec("PRAGMA synchronous = FULL");
     // Needed on macOS, where a plain fsync reaches only the disk's cache. No effect elsewhere.
-    database.pragma("fullfsync = ON");
+    database.exec("PRAGMA fullfsync = ON");
     // SQLite ignores a failed checkpoint, for example on a full disk. The next transaction tries again.
-    database.pragma(`wal_autocheckpoint = ${checkpointPages}`);
+    database.exec(`PRAGMA wal_autocheckpoint = ${checkpointPages}`);
     // Truncate a write-ahead log that grew while it could not be checkpointed.
-    database.pragma(`journal_size_limit = ${2 * checkpointPages * pageBytes}`);
+    database.exec(`PRAGMA journal_size_limit = ${2 * checkpointPages * pageBytes}`);
     // Overwrite deleted content, so that an erased customer's data does not stay in unused parts of the file
     // (erase.ts).
-    database.pragma("secure_delete = ON");
+    database.exec("PRAGMA secure_delete = ON");
     limitMemory(database, cacheKiB.writer);
     if (empty) createTables(database, options.identity);
     else {
@@ -88,18 +90,15 @@ export function openForWriting(options: DatabaseOptions): Database.Database {
 const minRulesForIndexes = 5;
 
 /** Open a second connection for reading. The writer must have opened the file before. */
-export function openForReading(file: string): Database.Database {
-  return setUpOrClose(
-    new Database(file, { readonly: true, fileMustExist: true, timeout: 5_000 }),
-    (database) => {
-      limitMemory(database, cacheKiB.reader);
-      return database;
-    },
-  );
+export function openForReading(file: string): DatabaseSync {
+  return setUpOrClose(new DatabaseSync(file, { readOnly: true, timeout: 5_000 }), (database) => {
+    limitMemory(database, cacheKiB.reader);
+    return database;
+  });
 }
 
 /** Calls `use` with a connection that was just opened, and closes the connection if that throws. */
-export function setUpOrClose<T>(database: Database.Database, use: (database: Database.Database) => T): T {
+export function setUpOrClose<T>(database: DatabaseSync, use: (database: DatabaseSync) => T): T {
   try {
     return use(database);
   } catch (error) {
@@ -113,23 +112,23 @@ export function setUpOrClose<T>(database: Database.Database, use: (database: Dat
  * table that it lacks is created as an empty temporary table. If `identity` is given, the file's format and owner are
  * checked, with the same errors as in `openForWriting`.
  */
-export function openFromOtherProcess(file: string, identity?: ReplicaIdentity): Database.Database {
+export function openFromOtherProcess(file: string, identity?: ReplicaIdentity): DatabaseSync {
   return setUpOrClose(openForReading(file), (database) => {
     if (identity !== undefined) {
       if (checkHeader(database, file)) throw wrongDataFailure(`${file} is empty.`);
       checkIdentity(database, { file, identity, create: false });
     }
-    const existing = new Set(database.prepare("SELECT name FROM sqlite_schema").pluck().all());
+    const existing = new Set(prepareColumn(database, "SELECT name FROM sqlite_schema").all());
     for (const [statement, name] of laterTablesSql.matchAll(/(?:TABLE|VIEW) IF NOT EXISTS "?(\w+)[^;]*/g))
       if (!existing.has(name)) database.exec(`CREATE TEMP ${statement}`);
     return database;
   });
 }
 
-function limitMemory(database: Database.Database, cache: number): void {
-  database.pragma(`cache_size = -${cache}`);
-  database.pragma("mmap_size = 0");
-  database.pragma("temp_store = MEMORY");
+function limitMemory(database: DatabaseSync, cache: number): void {
+  database.exec(`PRAGMA cache_size = -${cache}`);
+  database.exec("PRAGMA mmap_size = 0");
+  database.exec("PRAGMA temp_store = MEMORY");
 }
 
 const wrongDataFailure = (message: string): OperatingFailure => new OperatingFailure("wrong-data", message);
@@ -160,10 +159,10 @@ function refuseNonSqliteFile(file: string): void {
  * Returns true if the database is new and has no tables. Otherwise it must be a replica's database in a known format,
  * or this throws.
  */
-function checkHeader(database: Database.Database, file: string): boolean {
-  const id = Number(database.pragma("application_id", { simple: true }));
-  const version = Number(database.pragma("user_version", { simple: true }));
-  const tables = Number(database.prepare("SELECT count(*) FROM sqlite_schema").pluck().get());
+function checkHeader(database: DatabaseSync, file: string): boolean {
+  const id = Number(selectValue(database, "PRAGMA application_id"));
+  const version = Number(selectValue(database, "PRAGMA user_version"));
+  const tables = Number(selectValue(database, "SELECT count(*) FROM sqlite_schema"));
   if (tables === 0 && id === 0 && version === 0) return true;
   if (id !== applicationId) {
     throw wrongDataFailure(
@@ -182,8 +181,8 @@ function checkHeader(database: Database.Database, file: string): boolean {
 }
 
 /** Throws if the market in this file uses a rules version that this program does not know. */
-function checkRulesVersion(database: Database.Database, file: string): void {
-  const rules = database.prepare("SELECT version FROM rules").pluck().get();
+function checkRulesVersion(database: DatabaseSync, file: string): void {
+  const rules = selectValue(database, "SELECT version FROM rules");
   if (rules === undefined || supportsRulesVersion(Number(rules))) return;
   throw wrongDataFailure(
     `${file} uses rules version ${String(rules)}, but this program knows only versions 1 to ${latestRules}. ` +
@@ -191,11 +190,11 @@ function checkRulesVersion(database: Database.Database, file: string): void {
   );
 }
 
-function createTables(database: Database.Database, identity: ReplicaIdentity): void {
-  database.transaction(() => {
+function createTables(database: DatabaseSync, identity: ReplicaIdentity): void {
+  transactional(database, () => {
     database.exec(allTablesSql);
-    database.pragma(`application_id = ${applicationId}`);
-    database.pragma(`user_version = ${fileFormats.firstRules}`);
+    database.exec(`PRAGMA application_id = ${applicationId}`);
+    database.exec(`PRAGMA user_version = ${fileFormats.firstRules}`);
     database
       .prepare("INSERT INTO market (one, cluster, replica) VALUES (1, ?, ?)")
       .run(identity.cluster, identity.replica);
@@ -203,7 +202,7 @@ function createTables(database: Database.Database, identity: ReplicaIdentity): v
 }
 
 function checkIdentity(
-  database: Database.Database,
+  database: DatabaseSync,
   { file, identity, create }: Omit<DatabaseOptions, "checkpointPages">,
 ): void {
   const row = database.prepare("SELECT cluster, replica FROM market").get() as ReplicaIdentity | undefined;
@@ -215,7 +214,7 @@ function checkIdentity(
         `${identity.replica} of cluster ${identity.cluster}. Use this replica's own data directory.`,
     );
   }
-  const index = database.prepare("SELECT log_index FROM state").pluck().get();
+  const index = selectValue(database, "SELECT log_index FROM state");
   if (create && index !== undefined) {
     throw wrongDataFailure(
       `${file} already contains a market (log index ${String(index)}), so a new market cannot be created there. ` +

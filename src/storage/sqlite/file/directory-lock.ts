@@ -5,9 +5,10 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import Database from "better-sqlite3";
+import { DatabaseSync } from "node:sqlite";
 import { OperatingFailure } from "../../../lib/failure.ts";
 import { makeDirectoryDurably } from "../../../lib/files/sync-directory.ts";
+import { hasResultCode } from "../tables/sqlite-error.ts";
 
 export interface DirectoryLock {
   release(): void;
@@ -17,11 +18,8 @@ export interface DirectoryLock {
  * Each directory lock is an open SQLite database. This set keeps it from being garbage collected, and so unlocked, if
  * the caller drops its reference.
  */
-const heldLocks = new Set<Database.Database>();
+const heldLocks = new Set<DatabaseSync>();
 const lockFileName = "lock.sqlite";
-
-const isBusy = (error: unknown): boolean =>
-  error instanceof Database.SqliteError && error.code.startsWith("SQLITE_BUSY");
 
 /**
  * Lock `dir`, which is created if missing. Throws `OperatingFailure("wrong-data")` at once if another owner, in
@@ -30,16 +28,16 @@ const isBusy = (error: unknown): boolean =>
 export function lockDirectory(dir: string): DirectoryLock {
   makeDirectoryDurably(dir);
   const file = join(dir, lockFileName);
-  const database = new Database(file, { timeout: 0 });
+  const database = new DatabaseSync(file, { timeout: 0 });
   try {
-    database.pragma("locking_mode = EXCLUSIVE");
+    database.exec("PRAGMA locking_mode = EXCLUSIVE");
     // Keep SQLite's journal in memory: nothing is ever written to the lock file, and on a full disk a journal file
     // could not be created.
-    database.pragma("journal_mode = MEMORY");
+    database.exec("PRAGMA journal_mode = MEMORY");
     database.exec("BEGIN EXCLUSIVE");
   } catch (cause) {
     database.close();
-    if (isBusy(cause)) {
+    if (hasResultCode(cause, "BUSY")) {
       throw new OperatingFailure(
         "wrong-data",
         `${dir} is in use by another process. Stop that one first, or use another data directory.`,
@@ -55,8 +53,7 @@ export function lockDirectory(dir: string): DirectoryLock {
   heldLocks.add(database);
   return {
     release: () => {
-      heldLocks.delete(database);
-      database.close();
+      if (heldLocks.delete(database)) database.close();
     },
   };
 }
@@ -67,6 +64,6 @@ export function isDirectoryLocked(dir: string): boolean {
     if (existsSync(join(dir, lockFileName))) lockDirectory(dir).release();
     return false;
   } catch (error) {
-    return isBusy((error as Error).cause);
+    return hasResultCode((error as Error).cause, "BUSY");
   }
 }

@@ -1,8 +1,9 @@
 /** Copies a store's database file, which is much faster than filling a second store row by row. */
 import { existsSync } from "node:fs";
 import { constants, copyFile, open } from "node:fs/promises";
-import Database from "better-sqlite3";
+import { backup, DatabaseSync } from "node:sqlite";
 import { makeDirectoryDurably, syncDirectory } from "../../../lib/files/sync-directory.ts";
+import { isSqliteError } from "../tables/sqlite-error.ts";
 import { storeFile } from "./damage.ts";
 
 /**
@@ -15,10 +16,10 @@ const pagesPerBackupStep = 2 ** 31 - 1;
 export async function copyStore(from: string, to: string): Promise<void> {
   const [source, target] = [storeFile(from), storeFile(to)];
   try {
-    const database = new Database(source, { readonly: true, fileMustExist: true });
-    await database.backup(target, { progress: () => pagesPerBackupStep }).finally(() => database.close());
+    using database = new DatabaseSync(source, { readOnly: true, timeout: 5_000 });
+    await backup(database, target, { rate: pagesPerBackupStep });
   } catch (error) {
-    if (!(error instanceof Database.SqliteError)) throw error;
+    if (!isSqliteError(error)) throw error;
     // On a full disk SQLite may be unable to create its shared memory. Then no process has the database open, so its
     // files can be copied directly.
     for (const suffix of ["", "-wal"])
@@ -34,7 +35,7 @@ export async function duplicateStoreForReplica(from: string, to: string, replica
   makeDirectoryDurably(to);
   const file = storeFile(to);
   await copyFile(storeFile(from), file, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
-  const database = new Database(file);
+  const database = new DatabaseSync(file);
   try {
     database.prepare("UPDATE market SET replica = ?").run(replica);
   } finally {

@@ -1,8 +1,8 @@
 /** Converts SQLite's errors to failures of the store. */
 import { statfsSync } from "node:fs";
 import { dirname } from "node:path";
-import Database from "better-sqlite3";
 import { OperatingFailure } from "../../../lib/failure.ts";
+import { hasResultCode, isSqliteError, isUnsafeIntegerError } from "../tables/sqlite-error.ts";
 import { StoreDamage } from "./damage.ts";
 import type { ThreadReport } from "./thread-messages.ts";
 import { unreadableRowsFailure } from "./unreadable-rows.ts";
@@ -15,14 +15,17 @@ const freeBytesMin = 1024 * 1024;
  * `SQLITE_ERROR` means that a table or column is missing, which counts as damage. Later, that code has other causes.
  */
 export function toStoreFailure(file: string, error: unknown, opening: boolean): unknown {
-  if (!(error instanceof Database.SqliteError)) return error;
-  if (error.code === "SQLITE_NOTADB" || error.code.startsWith("SQLITE_CORRUPT")) {
+  if (isUnsafeIntegerError(error)) return unreadableRowsFailure(file, error);
+  if (!isSqliteError(error)) return error;
+  if (hasResultCode(error, "NOTADB", "CORRUPT")) {
     return new StoreDamage(`${file} is damaged (${error.message})`, error);
   }
-  if (error.code === "SQLITE_ERROR" && opening) {
+  if (hasResultCode(error, "ERROR") && opening) {
     return new StoreDamage(`${file} is damaged: a table or column is missing (${error.message})`, error);
   }
-  return new OperatingFailure("storage", `${file}: ${error.code}: ${error.message}`, { cause: error });
+  return new OperatingFailure("storage", `${file}: SQLite error ${error.errcode}: ${error.message}`, {
+    cause: error,
+  });
 }
 
 /**
@@ -39,9 +42,8 @@ export function toReadFailure(file: string, error: unknown, opening: boolean): O
  * because the file's content on disk is then unknown.
  */
 export function isDiskFull(file: string, error: unknown): boolean {
-  if (!(error instanceof Database.SqliteError)) return false;
-  if (error.code === "SQLITE_FULL") return true;
-  if (!error.code.startsWith("SQLITE_IOERR") || error.code.endsWith("FSYNC")) return false;
+  if (hasResultCode(error, "FULL")) return true;
+  if (!hasResultCode(error, "IOERR") || hasResultCode(error, "IOERR_FSYNC", "IOERR_DIR_FSYNC")) return false;
   return lacksSpace(dirname(file));
 }
 

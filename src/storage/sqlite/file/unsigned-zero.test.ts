@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Scratch, sampleIdentity } from "../scratch.test-support.ts";
+import { prepareArrays } from "../tables/statements.ts";
 import { openForWriting } from "./database.ts";
 
 test("a replica's writer stores -0 as the integer 0, however it is bound", (t) => {
@@ -15,10 +16,13 @@ test("a replica's writer stores -0 as the integer 0, however it is bound", (t) =
   t.after(() => database.close());
   t.after(() => scratch.end());
   database.prepare("INSERT INTO refunds VALUES (1, ?, ?)").run(-1, -0);
-  database.prepare("INSERT INTO refunds VALUES (2, ?, ?)").run([-1, -0]);
-  database.prepare("INSERT INTO refunds VALUES (3, $at, $amount)").run({ at: -1, amount: -0 });
+  database.prepare("INSERT INTO refunds VALUES (2, $at, $amount)").run({ at: -1, amount: -0 });
   assert.deepEqual(
-    database.prepare("SELECT * FROM refunds").raw().all(),
-    [1, 2, 3].map((position) => [position, -1, 0]),
+    prepareArrays(database, "SELECT * FROM refunds").all(),
+    [1, 2].map((position) => [position, -1, 0]),
   );
+  database.exec("CREATE TEMP TABLE sums (amount ANY) STRICT");
+  database.prepare("INSERT INTO sums VALUES (?), (?)").run(-0, 1);
+  database.prepare("INSERT INTO sums VALUES ($amount)").run({ amount: -0 });
+  assert.deepEqual(prepareArrays(database, "SELECT * FROM sums").all(), [[0], [1], [0]]);
 });

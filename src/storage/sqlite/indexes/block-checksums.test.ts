@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import Database from "better-sqlite3";
 import * as fc from "fast-check";
+import { memoryDatabase } from "../databases.test-support.ts";
 import { allTablesSql, runIndexes } from "../tables/sql-schema.ts";
+import { selectValue } from "../tables/statements.ts";
 import { hasDamagedBlock } from "./block-checksums.ts";
 import { runWriter } from "./run-writer.ts";
 import { liveRunsReader, runSearcher } from "./sorted-runs.ts";
 
-const damage = { code: "SQLITE_CORRUPT_INDEX", message: /wrong checksum/ };
+const damage = { errcode: 779, message: /wrong checksum/ };
 
 test("a flipped bit in any entry is reported by the check, by a search for that entry, and by a merge", async () => {
   const hash = fc.oneof(fc.nat(5), fc.nat(2 ** 32 - 1));
@@ -17,7 +18,7 @@ test("a flipped bit in any entry is reported by the check, by a search for that 
     fc.nat(),
     fc.nat(63),
     (index, hashes, choice, bit) => {
-      const database = new Database(":memory:").exec(allTablesSql);
+      const database = memoryDatabase(allTablesSql);
       const writer = runWriter(database, index, { fanIn: 2, movedPerEntry: 1, movedMin: 2_000 });
       for (const [number, each] of hashes.entries()) writer.put(each, number);
       writer.end();
@@ -32,7 +33,9 @@ test("a flipped bit in any entry is reported by the check, by a search for that 
       assert.equal(hasDamagedBlock(database, index), false);
 
       const where = `WHERE id = ${1 + Math.floor(rank / 500)}`;
-      const block = database.prepare(`SELECT entries FROM ${index}_blocks ${where}`).pluck().get() as Buffer;
+      const block = Buffer.from(
+        selectValue(database, `SELECT entries FROM ${index}_blocks ${where}`) as Uint8Array,
+      );
       const offset = 8 * (rank % 500);
       block.writeBigUInt64LE(block.readBigUInt64LE(offset) ^ (1n << BigInt(bit)), offset);
       database.prepare(`UPDATE ${index}_blocks SET entries = ? ${where}`).run(block);
@@ -47,7 +50,7 @@ test("a flipped bit in any entry is reported by the check, by a search for that 
 });
 
 test("a block that an older program writes under a deleted block's id inherits no checksum", () => {
-  const database = new Database(":memory:").exec(allTablesSql);
+  const database = memoryDatabase(allTablesSql);
   const writer = runWriter(database, "order");
   writer.put(7, 0);
   writer.end();
@@ -57,7 +60,7 @@ test("a block that an older program writes under a deleted block's id inherits n
 });
 
 test("the check reaches the last block of a large run, and ignores obsolete runs", () => {
-  const database = new Database(":memory:").exec(allTablesSql);
+  const database = memoryDatabase(allTablesSql);
   const writer = runWriter(database, "order");
   for (let number = 0; number < 130_000; number++) writer.put(number, number);
   writer.end();

@@ -2,9 +2,11 @@
  * Verifies the blocks of sorted runs (sorted-runs.ts). SQLite has no checksums, and the state hash covers no index. A
  * search that missed a damaged entry would let a repeated request or late payment order again.
  */
+
+import type { DatabaseSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
-import Database from "better-sqlite3";
 import type { RunIndex } from "../tables/sql-schema.ts";
+import { hasResultCode, sqliteError } from "../tables/sqlite-error.ts";
 import { readInRanges } from "../tables/tables.ts";
 
 export interface StoredBlock {
@@ -23,14 +25,11 @@ export const blockChecksum = (entries: Uint8Array): number => crc32(entries);
 const isDamaged = ({ entries, checksum }: StoredBlock): boolean =>
   checksum !== null && checksum !== blockChecksum(entries);
 
-const damageCode = "SQLITE_CORRUPT_INDEX";
-
 /** The error that SQLite throws for its own damaged indexes. Unless it is caught, the store treats the file as damaged. */
 export const blockDamage = (problem: string): Error =>
-  new Database.SqliteError(`an index block ${problem}`, damageCode);
+  sqliteError("CORRUPT_INDEX", `an index block ${problem}`);
 
-export const isBlockDamage = (error: unknown): boolean =>
-  error instanceof Database.SqliteError && error.code === damageCode;
+export const isBlockDamage = (error: unknown): boolean => hasResultCode(error, "CORRUPT_INDEX");
 
 /** Returns the block's entries. Throws `blockDamage` if they do not match its checksum. */
 export function verifiedEntries(block: StoredBlock): Uint8Array {
@@ -49,7 +48,7 @@ export interface KeyedBlock extends StoredBlock {
  * open.
  */
 export function hasDamagedBlock(
-  database: Database.Database,
+  database: DatabaseSync,
   index: RunIndex,
   pace: () => void = () => {},
   isWrong: (block: KeyedBlock) => boolean = isDamaged,

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
-import Database from "better-sqlite3";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { logIndex, term } from "../../../lib/units.ts";
 import { findAllOrders } from "../../store/all-pages.test-support.ts";
 import type { Store } from "../../store/port.ts";
 import { sampleRows } from "../../store/sample-entries.test-support.ts";
+import { executeSql } from "../databases.test-support.ts";
 import { Scratch } from "../scratch.test-support.ts";
 
 const scratch = new Scratch();
@@ -41,6 +41,6 @@ test("a search by time finds all orders after the clock was set back, even in an
   };
   await assertFound(store);
   await store.close();
-  new Database(scratch.file).exec("DROP TABLE clock_steps").close();
+  executeSql(scratch.file, "DROP TABLE clock_steps");
   await assertFound(await scratch.open());
 });

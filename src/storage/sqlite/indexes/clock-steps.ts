@@ -5,11 +5,12 @@
  * splits a run in two.
  */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import type { OrderFilter } from "../../store/port.ts";
 import type { RowWriter } from "../tables/bulk-insert.ts";
+import { prepareColumn } from "../tables/statements.ts";
 
 /** A backward step of the clock is recorded only if it is at least this large. */
 export const backwardStepMsMin = 10_000;
@@ -17,10 +18,11 @@ export const backwardStepMsMin = 10_000;
 const searchMarginMs = 120_000;
 
 /** Records backward steps of the clock as orders are written. Call `end` at the end of each transaction. */
-export function clockStepWriter(database: Database.Database): RowWriter<OrderRow> {
-  const timeBefore = database
-    .prepare("SELECT at FROM orders WHERE number < +? ORDER BY number DESC LIMIT 1")
-    .pluck();
+export function clockStepWriter(database: DatabaseSync): RowWriter<OrderRow> {
+  const timeBefore = prepareColumn(
+    database,
+    "SELECT at FROM orders WHERE number < +? ORDER BY number DESC LIMIT 1",
+  );
   const insert = database.prepare("INSERT OR IGNORE INTO clock_steps VALUES (?)");
   let before: number | undefined;
   return {
@@ -39,7 +41,7 @@ export function clockStepWriter(database: Database.Database): RowWriter<OrderRow
  * Fills `clock_steps` for orders that were written by an older program, which did not maintain that table. This scans
  * all orders.
  */
-export function backfillClockSteps(database: Database.Database): void {
+export function backfillClockSteps(database: DatabaseSync): void {
   database.exec(
     `INSERT OR IGNORE INTO clock_steps SELECT later.number FROM orders
      JOIN orders AS later ON later.number = orders.number + 1 WHERE orders.at - later.at >= ${backwardStepMsMin}`,
@@ -56,16 +58,15 @@ interface NumberRange {
  * Returns a function that converts a filter's time period to ranges of order numbers, newest first. Together the ranges
  * contain all orders of that period. There is one range for each run of orders between two backward steps of the clock.
  */
-export function periodRangeFinder(
-  database: Database.Database,
-): (filter: OrderFilter) => Iterable<NumberRange> {
+export function periodRangeFinder(database: DatabaseSync): (filter: OrderFilter) => Iterable<NumberRange> {
   // Looks up an order's time. For a number that a restore skipped, it uses the preceding order. It must not use the
   // following one, because the clock may have been set back in between.
-  const timeOf = database
-    .prepare("SELECT at FROM orders WHERE number <= +? ORDER BY number DESC LIMIT 1")
-    .pluck();
-  const count = database.prepare("SELECT max(number) + 1 FROM orders").pluck();
-  const stepBelow = database.prepare("SELECT max(number) FROM clock_steps WHERE number < +?").pluck();
+  const timeOf = prepareColumn(
+    database,
+    "SELECT at FROM orders WHERE number <= +? ORDER BY number DESC LIMIT 1",
+  );
+  const count = prepareColumn(database, "SELECT max(number) + 1 FROM orders");
+  const stepBelow = prepareColumn(database, "SELECT max(number) FROM clock_steps WHERE number < +?");
   const firstAt = (time: number, from: number, to: number): number =>
     firstIndexWhere(
       from,

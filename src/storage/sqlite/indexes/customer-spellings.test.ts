@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
-import Database from "better-sqlite3";
 import { goods, idempotencyKeyId, named, order, Shop } from "../../../app/fixture.test-support.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { logIndex, term } from "../../../lib/units.ts";
 import { findAllOrders } from "../../store/all-pages.test-support.ts";
 import type { Store } from "../../store/port.ts";
+import { executeSql } from "../databases.test-support.ts";
 import { Scratch } from "../scratch.test-support.ts";
 
 const scratch = new Scratch();
@@ -42,7 +42,7 @@ for (const rules of byDepth([4], [1, 4])) {
     await store.flush();
     await assertFoundInAnySpelling(store);
     await store.close();
-    new Database(scratch.file).exec("DROP TABLE customer_spellings").close();
+    executeSql(scratch.file, "DROP TABLE customer_spellings");
     await assertFoundInAnySpelling(await scratch.open());
   });
 }

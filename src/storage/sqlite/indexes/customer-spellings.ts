@@ -3,7 +3,7 @@
  * as the client sent it, which usually equals its normalised form (market/values/customer-key.ts). Orders with any
  * other spelling are also listed in the table `customer_spellings`, under the hash of the normalised name.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { hashOfText } from "./order-hashes.ts";
 
@@ -15,7 +15,7 @@ function normalisedHashIfDifferent(customer: string): number | null {
   return key === customer ? null : hashOfText("customer", key);
 }
 
-export function spellingWriter(database: Database.Database): (customer: string, order: number) => void {
+export function spellingWriter(database: DatabaseSync): (customer: string, order: number) => void {
   const add = database.prepare(`${insertSpellingSql} VALUES (?, ?)`);
   return (customer, order) => {
     const hash = normalisedHashIfDifferent(customer);
@@ -24,7 +24,7 @@ export function spellingWriter(database: Database.Database): (customer: string, 
 }
 
 /** Returns a function that deletes an order's row from `customer_spellings`. It is used when the customer is erased. */
-export function spellingRemover(database: Database.Database): (customer: string, order: number) => void {
+export function spellingRemover(database: DatabaseSync): (customer: string, order: number) => void {
   const remove = database.prepare("DELETE FROM customer_spellings WHERE hash = +? AND number = +?");
   return (customer, order) => remove.run(normalisedHashIfDifferent(customer), order);
 }
@@ -33,7 +33,7 @@ export function spellingRemover(database: Database.Database): (customer: string,
  * Fills `customer_spellings` for orders that were written by an older program, which did not maintain that table. This
  * scans all orders.
  */
-export function backfillCustomerSpellings(database: Database.Database): void {
+export function backfillCustomerSpellings(database: DatabaseSync): void {
   database.function("hash_if_misspelled", (customer) => normalisedHashIfDifferent(String(customer)));
   // The hash is NULL if the customer's name is already in normalised form. `INSERT OR IGNORE` skips those orders, which
   // need no row.

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
-import Database from "better-sqlite3";
 import { at, goods, idempotencyKeyId, named, order, Shop } from "../../../app/fixture.test-support.ts";
 import type { Command } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
@@ -12,9 +11,11 @@ import { findAllOrders } from "../../store/all-pages.test-support.ts";
 import { copyNextRange, copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
+import { memoryDatabase } from "../databases.test-support.ts";
 import { prepareOrderQueries } from "../order-queries.ts";
 import { Scratch } from "../scratch.test-support.ts";
 import { allTablesSql } from "../tables/sql-schema.ts";
+import { prepare } from "../tables/statements.ts";
 
 const scratch = new Scratch();
 beforeEach(() => scratch.begin());
@@ -86,9 +87,7 @@ test("order lists and revenue reports are correct after a half-finished copy of 
 
 test("listing orders by fulfilment state uses covering indexes, and does not scan the orders table", (t) => {
   const statements: string[] = [];
-  const database = new Database(":memory:", { verbose: (sql) => statements.push(String(sql)) }).exec(
-    allTablesSql,
-  );
+  const database = memoryDatabase(allTablesSql, (sql) => statements.push(String(sql)));
   t.after(() => database.close());
   const { byFilter } = prepareOrderQueries(database);
   statements.length = 0;
@@ -96,8 +95,7 @@ test("listing orders by fulfilment state uses covering indexes, and does not sca
   const plans = statements
     .filter((sql) => sql.startsWith("SELECT"))
     .map((sql) =>
-      database
-        .prepare<[], { detail: string }>(`EXPLAIN QUERY PLAN ${sql}`)
+      prepare<[], { detail: string }>(database, `EXPLAIN QUERY PLAN ${sql}`)
         .all()
         .map(({ detail }) => detail),
     );

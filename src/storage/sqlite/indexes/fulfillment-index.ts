@@ -3,12 +3,13 @@
  * requires shipping, with the order's latest state in this database. The column `changed` is the log position of the
  * order's last change. A query about an earlier position cannot use that row, and must examine the order itself.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { type FulfillmentState, fulfillmentStateOf } from "../../../market/changes/order-units.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "../tables/columns.ts";
 import { orderChangesLoader } from "../tables/order-changes.ts";
+import { prepareColumn } from "../tables/statements.ts";
 import type { StateBounds } from "../tables/tables.ts";
 import type { DescendingList } from "./intersect-descending.ts";
 import { iterateInChunks, mergeDescending, numbersPerChunk } from "./order-finder.ts";
@@ -21,7 +22,7 @@ export interface FulfillmentWriter {
   end(): void;
 }
 
-export function fulfillmentWriter(database: Database.Database): FulfillmentWriter {
+export function fulfillmentWriter(database: DatabaseSync): FulfillmentWriter {
   const put = database.prepare("REPLACE INTO order_fulfillment VALUES (?, ?, ?)");
   const select = database.prepare(
     `SELECT * FROM order_fulfillment CROSS JOIN order_states USING (number) ${joinOrderDetailsSql} WHERE number = +?`,
@@ -73,10 +74,10 @@ const changedAfterSql = "SELECT number FROM order_fulfillment WHERE changed > +?
  * Updates the fulfilment index after the database was cut back to an earlier state: orders from `nextOrder` on, and
  * changes after `position`, have been deleted.
  */
-export function trimFulfillments(database: Database.Database, { nextOrder, position }: StateBounds): void {
+export function trimFulfillments(database: DatabaseSync, { nextOrder, position }: StateBounds): void {
   database.prepare("DELETE FROM order_fulfillment WHERE number >= +?").run(nextOrder);
   const writer = fulfillmentWriter(database);
-  for (const number of database.prepare(changedAfterSql).pluck().iterate(position))
+  for (const number of prepareColumn(database, changedAfterSql).iterate(position))
     writer.touch(number as number);
   writer.end();
 }
@@ -86,20 +87,18 @@ export function trimFulfillments(database: Database.Database, { nextOrder, posit
  * fulfilment `states` at log position `asOf`. Use the list within one transaction.
  */
 export function fulfillmentFinder(
-  database: Database.Database,
+  database: DatabaseSync,
 ): (states: readonly FulfillmentState[], after: number, asOf?: number) => DescendingList {
-  const select = database
-    .prepare(
-      `SELECT number FROM order_fulfillment WHERE state = +? AND number > +? AND number < +? ORDER BY number DESC LIMIT ${numbersPerChunk}`,
-    )
-    .pluck();
+  const select = prepareColumn(
+    database,
+    `SELECT number FROM order_fulfillment WHERE state = +? AND number > +? AND number < +? ORDER BY number DESC LIMIT ${numbersPerChunk}`,
+  );
   const inState = iterateInChunks<FulfillmentState>((...values) => select.all(...values) as OrderNumber[]);
   // The unary plus in `+number` stops SQLite from using the primary key, which would make it scan all orders.
-  const changed = database
-    .prepare(
-      `${changedAfterSql} AND +number > +? AND +number < +? ORDER BY +number DESC LIMIT ${numbersPerChunk}`,
-    )
-    .pluck();
+  const changed = prepareColumn(
+    database,
+    `${changedAfterSql} AND +number > +? AND +number < +? ORDER BY +number DESC LIMIT ${numbersPerChunk}`,
+  );
   const changedSince = iterateInChunks<number>((...values) => changed.all(...values) as OrderNumber[]);
   return (states, after, asOf = Number.MAX_SAFE_INTEGER) =>
     (before) =>

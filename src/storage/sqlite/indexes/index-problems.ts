@@ -3,12 +3,13 @@
  * (key-finder.ts) must also find every stored reply, and every hold that has ended since the file got the format
  * `keyRuns`. That reveals damage which no checksum covers, such as a lost run.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../../app/schema.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { fromColumn, journalEntries } from "../tables/binary-columns.ts";
 import { hashFromBlob } from "../tables/columns.ts";
 import { runIndexes } from "../tables/sql-schema.ts";
+import { prepare, transactional } from "../tables/statements.ts";
 import { hasDamagedBlock, type KeyedBlock } from "./block-checksums.ts";
 import { keyFinder } from "./key-finder.ts";
 import { blockView, entryBytes, entryHashAt, entryPlaceAt } from "./sorted-runs.ts";
@@ -18,7 +19,7 @@ interface KeyIndex {
   readonly table: string;
   /** An SQL expression for the bytes that hold a row's keys, or NULL to skip the row. */
   readonly column: string;
-  readonly keysIn: (bytes: Buffer) => readonly (Hash128 | undefined)[];
+  readonly keysIn: (bytes: Uint8Array) => readonly (Hash128 | undefined)[];
   readonly problem: string;
 }
 
@@ -46,7 +47,7 @@ const keyIndexes: readonly KeyIndex[] = [
  * position `through` that it does not find.
  */
 export function indexProblems(
-  database: Database.Database,
+  database: DatabaseSync,
   through: number,
   pace: () => void = () => {},
 ): readonly string[] {
@@ -76,26 +77,30 @@ function isOutOfOrder({ entries, hash, place }: KeyedBlock): boolean {
 }
 
 function firstUnindexedRow(
-  database: Database.Database,
+  database: DatabaseSync,
   { name, table, column, keysIn }: KeyIndex,
   through: number,
   pace: () => void,
 ): number | undefined {
-  const select = database.prepare<[number, number], { bytes: Buffer | null; position: number }>(
+  const select = prepare<[number, number], { bytes: Uint8Array | null; position: number }>(
+    database,
     `SELECT ${column} AS bytes, position FROM ${table} WHERE position > +? AND position <= +? ORDER BY position LIMIT 1000`,
   );
   const openFinder = keyFinder(database, name);
-  const checkRange = database.transaction((after: number): { lost?: number; last?: number | undefined } => {
-    const positionsOf = openFinder();
-    let last: number | undefined;
-    for (const { bytes, position } of select.iterate(after, through)) {
-      for (const key of bytes === null ? [] : keysIn(bytes))
-        if (key && ![...positionsOf(key, position - 1, position + 1)].includes(position))
-          return { lost: position };
-      last = position;
-    }
-    return { last };
-  });
+  const checkRange = transactional(
+    database,
+    (after: number): { lost?: number; last?: number | undefined } => {
+      const positionsOf = openFinder();
+      let last: number | undefined;
+      for (const { bytes, position } of select.iterate(after, through)) {
+        for (const key of bytes === null ? [] : keysIn(bytes))
+          if (key && ![...positionsOf(key, position - 1, position + 1)].includes(position))
+            return { lost: position };
+        last = position;
+      }
+      return { last };
+    },
+  );
   let range = checkRange(-1);
   while (range.last !== undefined) {
     pace();

@@ -3,7 +3,7 @@
  * otherwise into the tables of the older formats, which a replay of old rules fills.
  */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import { bulkInsert, type RowWriter } from "../tables/bulk-insert.ts";
@@ -28,7 +28,7 @@ export interface IndexWriter {
   upgradeFile(format: Parameters<typeof upgradeFile>[1]): void;
 }
 
-export function indexWriter(database: Database.Database): IndexWriter {
+export function indexWriter(database: DatabaseSync): IndexWriter {
   let hasOrderRuns = hasFormat(database, "orderRuns");
   let hasKeyRuns = hasFormat(database, "keyRuns");
   const orderRuns = runWriter(database, "order");

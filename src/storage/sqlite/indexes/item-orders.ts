@@ -4,10 +4,11 @@
  * be read newest first without sorting.
  */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import type { ItemId, OrderNumber } from "../../../lib/units.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import type { RowWriter } from "../tables/bulk-insert.ts";
+import { prepareColumn } from "../tables/statements.ts";
 
 /**
  * The most order numbers in one row of `item_orders`. A full row then takes about one SQLite page. An API request for a
@@ -16,11 +17,11 @@ import type { RowWriter } from "../tables/bulk-insert.ts";
 const ordersPerRowMax = 400;
 
 /** Writes rows of `item_orders`. Orders must be added by ascending order number. */
-export function itemOrdersWriter(database: Database.Database): RowWriter<OrderRow> {
+export function itemOrdersWriter(database: DatabaseSync): RowWriter<OrderRow> {
   const insert = database.prepare("INSERT INTO item_orders VALUES (?, ?, ?)");
   const runs = new Map<ItemId, OrderNumber[]>();
   const write = (item: ItemId, run: readonly OrderNumber[]): void => {
-    insert.run(item, run[0], `[${run.join(",")}]`);
+    insert.run(item, run[0] as OrderNumber, `[${run.join(",")}]`);
   };
   return {
     add({ number, lines }) {
@@ -43,11 +44,12 @@ export function itemOrdersWriter(database: Database.Database): RowWriter<OrderRo
  * Returns a function that yields an item's order numbers between `after` and `before` (both exclusive), newest first.
  */
 export function itemOrdersReader(
-  database: Database.Database,
+  database: DatabaseSync,
 ): (item: number, after: number, before: number) => Iterable<OrderNumber> {
-  const runsBelow = database
-    .prepare("SELECT numbers FROM item_orders WHERE item = +? AND first < +? ORDER BY first DESC LIMIT 1")
-    .pluck();
+  const runsBelow = prepareColumn(
+    database,
+    "SELECT numbers FROM item_orders WHERE item = +? AND first < +? ORDER BY first DESC LIMIT 1",
+  );
   return function* walk(item, after, before) {
     let below = before;
     for (;;) {
@@ -68,7 +70,7 @@ export function itemOrdersReader(
  * Returns a function that removes all orders numbered `from` or higher from `item_orders`. It scans the whole table,
  * which is acceptable because it is rarely needed.
  */
-export function itemOrdersTrimmer(database: Database.Database): (from: number) => void {
+export function itemOrdersTrimmer(database: DatabaseSync): (from: number) => void {
   const remove = database.prepare("DELETE FROM item_orders WHERE first >= +?");
   // With `max()`, SQLite takes the other columns from the row that has the maximum.
   const newest = database.prepare("SELECT item, max(first) AS first, numbers FROM item_orders GROUP BY item");

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import Database from "better-sqlite3";
 import { goods, named, Shop } from "../../../app/fixture.test-support.ts";
 import type { Command } from "../../../app/schema.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
@@ -11,9 +10,11 @@ import { copyNextRange, copyWholeSnapshot } from "../../store/copying.test-suppo
 import { openMemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
 import { snapshotState } from "../../store/snapshot-state.ts";
+import { executeSql, openDatabase } from "../databases.test-support.ts";
 import { StoreDamage } from "../file/damage.ts";
 import { openFromOtherProcess } from "../file/database.ts";
 import { Scratch } from "../scratch.test-support.ts";
+import { selectValue } from "../tables/statements.ts";
 import { indexProblems } from "./index-problems.ts";
 
 /** Many keys share the words that the indexes store, and half of those words are negative as signed integers. */
@@ -77,14 +78,10 @@ test("keys are found before, across and after the upgrade to runs of keys, which
   const scratch = openScratch(t);
   const store = await scratch.open();
   const inspect = () => {
-    const database = new Database(scratch.file, { readonly: true });
-    const count = (table: string) => database.prepare(`SELECT count(*) FROM ${table}`).pluck().get();
-    assert.equal(database.pragma("integrity_check", { simple: true }), "ok");
-    const found = [
-      database.pragma("user_version", { simple: true }),
-      count("answer_keys"),
-      count("journal_keys"),
-    ];
+    const database = openDatabase(scratch.file, { readOnly: true });
+    const count = (table: string) => selectValue(database, `SELECT count(*) FROM ${table}`);
+    assert.equal(selectValue(database, "PRAGMA integrity_check"), "ok");
+    const found = [selectValue(database, "PRAGMA user_version"), count("answer_keys"), count("journal_keys")];
     database.close();
     return found;
   };
@@ -110,7 +107,7 @@ for (const [what, damage] of [
   test(`the digest names the first reply that its key no longer finds if ${what}`, async (t) => {
     const scratch = openScratch(t);
     await (await append(await scratch.open(), 0, 40)).close();
-    new Database(scratch.file).exec(damage).close();
+    executeSql(scratch.file, damage);
     const store = await scratch.open();
     const keys = Array.from({ length: 80 }, (_, n) => keyOf(n));
     const found = await store.answers(keys);
@@ -124,9 +121,9 @@ for (const blocks of ["answer_blocks", "journal_blocks"])
   test(`every flipped bit in ${blocks} without checksums is noticed, and none makes the search endless`, async (t) => {
     const scratch = openScratch(t);
     await (await append(await scratch.open(), 0, 32)).close();
-    const database = new Database(scratch.file);
+    const database = openDatabase(scratch.file);
     const newest = `WHERE id = (SELECT max(id) FROM ${blocks})`;
-    const block = database.prepare(`SELECT entries FROM ${blocks} ${newest}`).pluck().get() as Buffer;
+    const block = Buffer.from(selectValue(database, `SELECT entries FROM ${blocks} ${newest}`) as Uint8Array);
     const check = () => assert.deepEqual(indexProblems(database, 1_000), [], "a key is lost");
     check();
     database.exec("BEGIN; DELETE FROM answer_checksums; DELETE FROM journal_checksums");
@@ -141,7 +138,7 @@ for (const blocks of ["answer_blocks", "journal_blocks"])
 test("a search for a hold reports a damaged block instead of missing the hold's newest change", async (t) => {
   const scratch = openScratch(t);
   await (await append(await scratch.open(), 0, 32)).close();
-  new Database(scratch.file).exec("UPDATE journal_blocks SET entries = zeroblob(length(entries))").close();
+  executeSql(scratch.file, "UPDATE journal_blocks SET entries = zeroblob(length(entries))");
   const store = await scratch.open();
   assert.deepEqual((await store.digest()).problems, [
     "an index block in journal_blocks has a wrong checksum",
@@ -158,19 +155,15 @@ test("a file without the tables of checksums can be read, and its new blocks get
   const scratch = openScratch(t);
   await (await append(await scratch.open(), 0, 35)).close();
   for (const index of ["order", "answer", "journal"])
-    new Database(scratch.file)
-      .exec(`DROP TRIGGER ${index}_block_deleted; DROP TABLE ${index}_checksums`)
-      .close();
+    executeSql(scratch.file, `DROP TRIGGER ${index}_block_deleted; DROP TABLE ${index}_checksums`);
   const reader = openFromOtherProcess(scratch.file);
   assert.deepEqual(indexProblems(reader, 1_000), []);
   await assertFindsSameKeys(await append(await scratch.open(), 35, 60), 60);
   assert.equal(
-    reader
-      .prepare(
-        "SELECT min(checksum IS NOT NULL) FROM journal_blocks LEFT JOIN main.journal_checksums USING (id)",
-      )
-      .pluck()
-      .get(),
+    selectValue(
+      reader,
+      "SELECT min(checksum IS NOT NULL) FROM journal_blocks LEFT JOIN main.journal_checksums USING (id)",
+    ),
     1,
   );
   reader.close();

@@ -2,9 +2,10 @@
  * Finds the positions of stored replies by idempotency key, and of journal rows by the key of a change. The indexes
  * have only 32 bits of each key, so the caller must check each row.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { hashToBlob } from "../tables/columns.ts";
+import { prepareColumn } from "../tables/statements.ts";
 import { liveRunsReader, runSearcher } from "./sorted-runs.ts";
 
 /** Yields the positions between `after` and `before` (both exclusive) that may have the key, newest first. */
@@ -20,15 +21,14 @@ const legacyIndexes = {
 } as const;
 
 /** Returns a function to call once in each transaction. Its result finds keys until that transaction ends. */
-export function keyFinder(database: Database.Database, index: "answer" | "journal"): () => FindPositions {
+export function keyFinder(database: DatabaseSync, index: "answer" | "journal"): () => FindPositions {
   const live = liveRunsReader(database, index);
   const search = runSearcher(database, index);
   const { from, bitsOf } = legacyIndexes[index];
-  const legacy = database
-    .prepare(
-      `SELECT position FROM ${from} = +? AND position > +? AND position < +? ORDER BY position DESC LIMIT 1`,
-    )
-    .pluck();
+  const legacy = prepareColumn(
+    database,
+    `SELECT position FROM ${from} = +? AND position > +? AND position < +? ORDER BY position DESC LIMIT 1`,
+  );
   return () => {
     const runs = live();
     return function* (key, after = -1, before = Number.MAX_SAFE_INTEGER) {

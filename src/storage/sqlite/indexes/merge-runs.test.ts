@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
 import { describe, it } from "node:test";
-import Database from "better-sqlite3";
 import * as fc from "fast-check";
 import { itemId, orderNumber, position } from "../../../lib/units.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
+import { memoryDatabase } from "../databases.test-support.ts";
 import { StoreDamage } from "../file/damage.ts";
 import { toStoreFailure } from "../file/file-failure.ts";
 import { allTablesSql } from "../tables/sql-schema.ts";
+import { prepareArrays, selectValue, transactional } from "../tables/statements.ts";
 import { orderFinder } from "./order-finder.ts";
 import { forEachIndexHash } from "./order-hashes.ts";
 import { runWriter } from "./run-writer.ts";
@@ -36,7 +38,7 @@ const sampleOrder = (number: number): OrderRow => ({
 const slowMergeLimits = { fanIn: 3, movedPerEntry: 4, movedMin: 10 };
 
 class TestOrderIndex {
-  readonly database = new Database(":memory:");
+  readonly database = new DatabaseSync(":memory:");
   #writer: ReturnType<typeof runWriter>;
   nextOrder = 0;
 
@@ -51,7 +53,7 @@ class TestOrderIndex {
   }
 
   addOrders(count: number): void {
-    this.database.transaction(() => {
+    transactional(this.database, () => {
       for (const end = this.nextOrder + count; this.nextOrder < end; this.nextOrder++)
         forEachIndexHash(sampleOrder(this.nextOrder), (hash) => this.#writer.put(hash, this.nextOrder));
       this.#writer.end();
@@ -78,7 +80,7 @@ class TestOrderIndex {
   }
 
   countRuns(where: string): number {
-    return Number(this.database.prepare(`SELECT count(*) FROM order_runs WHERE ${where}`).pluck().get());
+    return Number(selectValue(this.database, `SELECT count(*) FROM order_runs WHERE ${where}`));
   }
 }
 
@@ -110,7 +112,7 @@ describe("merging the sorted runs of the order index", () => {
     runs.assertFindsAllOrders();
     assert.ok(runs.countRuns("live = 0") <= 4, `${runs.countRuns("live = 0")} runs are left over`);
     const orphans = "SELECT count(*) FROM order_blocks WHERE run NOT IN (SELECT id FROM order_runs)";
-    assert.equal(runs.database.prepare(orphans).pluck().get(), 0);
+    assert.equal(selectValue(runs.database, orphans), 0);
   });
 
   it("the index finds every order exactly once after the newest orders were removed and added again", () => {
@@ -138,7 +140,7 @@ describe("an index of positions, which jump at a restore", () => {
 
   it("finds what a list finds after any writes, jumps, removals and restarts, and keeps one run for each older span", async () => {
     const property = fc.property(steps, (drawn) => {
-      const database = new Database(":memory:").exec(allTablesSql);
+      const database = memoryDatabase(allTablesSql);
       const [live, search] = [liveRunsReader(database, "answer"), runSearcher(database, "answer")];
       let writer = runWriter(database, "answer", slowMergeLimits);
       const rows: { hash: number; at: number }[] = [];
@@ -177,7 +179,7 @@ describe("an index of positions, which jump at a restore", () => {
 });
 
 it("a merge over a flipped bit in a block without a checksum reports damage, or loses at most the entry with that bit", () => {
-  const database = new Database(":memory:").exec(allTablesSql);
+  const database = memoryDatabase(allTablesSql);
   const [live, search] = [liveRunsReader(database, "answer"), runSearcher(database, "answer")];
   const hashes = Array.from({ length: 520 }, (_, n) => Math.imul(n + 1, 0x9e37_79b1) >>> 0);
   const writeRun = (from: number, to: number) => {
@@ -187,7 +189,10 @@ it("a merge over a flipped bit in a block without a checksum reports damage, or 
   };
   writeRun(0, 501);
   database.exec("DELETE FROM answer_checksums");
-  const blocks = database.prepare("SELECT id, entries FROM answer_blocks").raw().all() as [number, Buffer][];
+  const blocks = prepareArrays(database, "SELECT id, entries FROM answer_blocks").all() as [
+    number,
+    Uint8Array,
+  ][];
   assert.equal(blocks.length, 2);
   for (const [id, block] of blocks)
     for (const entry of new Set([0, block.length >> 4, block.length / 8 - 1]))

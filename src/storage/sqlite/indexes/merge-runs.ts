@@ -14,9 +14,10 @@
  * The progress of a merge is kept only in memory. After a restart or a failed transaction, the unfinished run is
  * deleted.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { assert } from "../../../lib/assert.ts";
 import type { RunIndex } from "../tables/sql-schema.ts";
+import { prepare, prepareColumn } from "../tables/statements.ts";
 import { blockDamage, type StoredBlock, verifiedEntries } from "./block-checksums.ts";
 import {
   blockAfterSql,
@@ -136,14 +137,14 @@ interface RunMerge {
  * index entries that the transaction has added.
  */
 export function runMerger(
-  database: Database.Database,
+  database: DatabaseSync,
   index: RunIndex,
   { fanIn, movedPerEntry, movedMin } = mergeLimits,
 ): (brought: number) => void {
   const live = liveRunsReader(database, index);
   const begin = database.prepare(`INSERT INTO ${index}_runs (level, live, first, next) VALUES (?, 0, ?, ?)`);
   const setLive = database.prepare(`UPDATE ${index}_runs SET live = ? WHERE id = +?`);
-  const blockAfter = database.prepare<number[], StoredBlock>(blockAfterSql(index));
+  const blockAfter = prepare<number[], StoredBlock>(database, blockAfterSql(index));
   const blocks = blockWriter(database, index);
   const remove = obsoleteBlockRemover(database, index);
   /** Merges in progress, keyed by the tier of their inputs. */
@@ -224,11 +225,12 @@ function mergeNextEntries(
  * written by a merge.
  */
 function obsoleteBlockRemover(
-  database: Database.Database,
+  database: DatabaseSync,
   index: RunIndex,
 ): (blocks: number, written: ReadonlySet<number>) => void {
-  const dead = database.prepare(`SELECT id FROM ${index}_runs WHERE live = 0 ORDER BY id`).pluck();
-  const removeBlocks = database.prepare(
+  const dead = prepareColumn(database, `SELECT id FROM ${index}_runs WHERE live = 0 ORDER BY id`);
+  const removeBlocks = prepare(
+    database,
     `DELETE FROM ${index}_blocks WHERE id IN (SELECT id FROM ${index}_blocks WHERE run = +? ORDER BY hash, place LIMIT +?)`,
   );
   const removeRun = database.prepare(`DELETE FROM ${index}_runs WHERE id = +?`);

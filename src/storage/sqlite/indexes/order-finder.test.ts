@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, describe, it } from "node:test";
-import Database from "better-sqlite3";
 import { longTest } from "../../../lib/depth.test-support.ts";
 import type { RowChanges } from "../../../market/state/state.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
@@ -10,8 +9,10 @@ import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
 import { appendEntryRange, sampleRows } from "../../store/sample-entries.test-support.ts";
+import { openDatabase } from "../databases.test-support.ts";
 import { openForReading } from "../file/database.ts";
 import { Scratch } from "../scratch.test-support.ts";
+import { selectValue } from "../tables/statements.ts";
 import { orderFinder } from "./order-finder.ts";
 
 /** Yields the sample entries with rules version 1, so that the database file stays in its first format. */
@@ -56,15 +57,15 @@ describe("the order finder", () => {
         assert.deepEqual([...finder.ofReference(reference, after, before)], ofReference);
       }
       assert.deepEqual([...finder.ofCustomer("nobody", -1, newest + 1)], []);
-      assert.equal(database.pragma("integrity_check", { simple: true }), "ok");
+      assert.equal(selectValue(database, "PRAGMA integrity_check"), "ok");
     } finally {
       database.close();
     }
   }
 
   function formatOf(): unknown {
-    const database = new Database(scratch.file, { readonly: true });
-    const format = database.pragma("user_version", { simple: true });
+    const database = openDatabase(scratch.file, { readOnly: true });
+    const format = selectValue(database, "PRAGMA user_version");
     database.close();
     return format;
   }
@@ -108,7 +109,7 @@ describe("the order finder", () => {
       let store = await scratch.open();
       appendEntryRange(withRulesVersion1(entries), 0, 100, [store, model]);
       await store.close();
-      const database = new Database(scratch.file);
+      const database = openDatabase(scratch.file);
       database.exec(
         "DROP TABLE order_runs; DROP TABLE order_blocks; DROP VIEW customer_orders; DROP VIEW reference_orders",
       );

@@ -5,9 +5,10 @@
  * No statement or transaction stays open while the caller handles a number. So the caller may stop anywhere, and later
  * resume below the last number. Resuming costs one look-up in each sorted run of the index (sorted-runs.ts).
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
+import { prepareColumn, transactional } from "../tables/statements.ts";
 import { itemOrdersReader } from "./item-orders.ts";
 import { hashOfItem, hashOfText } from "./order-hashes.ts";
 import { liveRunsReader, runSearcher } from "./sorted-runs.ts";
@@ -26,7 +27,7 @@ export const numbersPerChunk = 100;
 
 type ReadChunk<Value> = (value: Value, after: number, before: number) => OrderNumber[];
 
-export function orderFinder(database: Database.Database): OrderFinder {
+export function orderFinder(database: DatabaseSync): OrderFinder {
   const inRuns = indexRunsReader(database);
   const finder = <Value>(hashOf: (value: Value) => number, earlier: FindOrders<Value>): FindOrders<Value> =>
     function* (value, after, before) {
@@ -67,16 +68,12 @@ export function iterateInChunks<Value>(read: ReadChunk<Value>): FindOrders<Value
  * Finds orders by customer or reference in the legacy index tables, which cover the orders from before the file's
  * format was upgraded (see sql-schema.ts).
  */
-function legacyOrderFinder(
-  database: Database.Database,
-  column: "customer" | "reference",
-): FindOrders<string> {
-  const select = database
-    .prepare(
-      `SELECT number FROM ${column}_orders WHERE ${column} = +? AND number > +? AND number < +? ` +
-        `ORDER BY number DESC LIMIT ${numbersPerChunk}`,
-    )
-    .pluck();
+function legacyOrderFinder(database: DatabaseSync, column: "customer" | "reference"): FindOrders<string> {
+  const select = prepareColumn(
+    database,
+    `SELECT number FROM ${column}_orders WHERE ${column} = +? AND number > +? AND number < +? ` +
+      `ORDER BY number DESC LIMIT ${numbersPerChunk}`,
+  );
   return iterateInChunks((value, after, before) => select.all(value, after, before) as OrderNumber[]);
 }
 
@@ -85,13 +82,12 @@ function legacyOrderFinder(
  * `orders` skips index rows whose orders no longer exist. An abandoned copy of another replica's state can leave such
  * rows behind.
  */
-function unnormalisedCustomerFinder(database: Database.Database): FindOrders<string> {
-  const select = database
-    .prepare(
-      "SELECT number FROM customer_spellings CROSS JOIN orders USING (number) " +
-        `WHERE hash = +? AND number > +? AND number < +? ORDER BY number DESC LIMIT ${numbersPerChunk}`,
-    )
-    .pluck();
+function unnormalisedCustomerFinder(database: DatabaseSync): FindOrders<string> {
+  const select = prepareColumn(
+    database,
+    "SELECT number FROM customer_spellings CROSS JOIN orders USING (number) " +
+      `WHERE hash = +? AND number > +? AND number < +? ORDER BY number DESC LIMIT ${numbersPerChunk}`,
+  );
   return iterateInChunks(
     (key, after, before) => select.all(hashOfText("customer", key), after, before) as OrderNumber[],
   );
@@ -114,10 +110,10 @@ export function* mergeDescending(a: Iterable<OrderNumber>, b: Iterable<OrderNumb
  * sorted runs, as in an LSM tree (sorted-runs.ts). Each chunk is read in its own transaction, because runs may be merged
  * between chunks.
  */
-function indexRunsReader(database: Database.Database): ReadChunk<number> {
+function indexRunsReader(database: DatabaseSync): ReadChunk<number> {
   const live = liveRunsReader(database, "order");
   const search = runSearcher(database, "order");
-  return database.transaction((hash: number, after: number, before: number) => {
+  return transactional(database, (hash: number, after: number, before: number) => {
     const found: OrderNumber[] = [];
     for (const number of search(live(), hash, after, before))
       if (found.push(number as OrderNumber) === numbersPerChunk) break;

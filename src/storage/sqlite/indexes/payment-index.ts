@@ -2,11 +2,12 @@
  * The table `payment_events` lists the events about payments and payouts. It finds corrected, further and erased references,
  * which the sorted runs cannot take, because their order numbers must ascend. A checkout writes nothing to it.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import type { JournalRow } from "../../../market/changes/change.ts";
 import { isPayment } from "../../../market/money/book/movements.ts";
 import { moneyEventKinds } from "../../../market/money/purchase.ts";
 import type { BookChange } from "../../../market/tables/book-change.ts";
+import { prepareColumn } from "../tables/statements.ts";
 import { refundFinder } from "./refund-finder.ts";
 
 const indexedKinds = new Set([...moneyEventKinds, "order-left-unpaid", "refused-payment-indexed"]);
@@ -22,7 +23,7 @@ interface IndexedChange {
 }
 
 /** Returns a function that indexes those changes of a journal row that belong in the table. */
-export function paymentEventWriter(database: Database.Database): (row: JournalRow) => void {
+export function paymentEventWriter(database: DatabaseSync): (row: JournalRow) => void {
   const add = database.prepare("INSERT INTO payment_events VALUES (?, ?, ?)");
   return ({ position, entries }) => {
     for (const { kind, order = checkoutRow, digest, book } of entries as readonly IndexedChange[])
@@ -43,13 +44,12 @@ export function* uniteDescending(...lists: readonly Iterable<number>[]): Iterabl
 }
 
 /** The results list order numbers between `after` and `before`, newest first. The caller checks each order. */
-export function paymentFinder(database: Database.Database) {
+export function paymentFinder(database: DatabaseSync) {
   const numbersIn = (table: string, condition = "TRUE") => {
-    const select = database
-      .prepare(
-        `SELECT number FROM ${table} WHERE ${condition} AND number > +? AND number < +? ORDER BY number DESC LIMIT 1`,
-      )
-      .pluck();
+    const select = prepareColumn(
+      database,
+      `SELECT number FROM ${table} WHERE ${condition} AND number > +? AND number < +? ORDER BY number DESC LIMIT 1`,
+    );
     return function* (after: number, before: number, ...values: readonly number[]): Iterable<number> {
       const below = (bound: number) => select.get(...values, after, bound) as number | undefined;
       for (let number = below(before); number !== undefined; number = below(number)) yield number;

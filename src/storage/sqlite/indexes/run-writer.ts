@@ -1,6 +1,6 @@
 /** Writes the new entries of an index (sorted-runs.ts). The entries from one transaction form one run. */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import type { RunIndex } from "../tables/sql-schema.ts";
 import { type MergeLimits, runMerger } from "./merge-runs.ts";
 import { blockWriter } from "./sorted-runs.ts";
@@ -19,7 +19,7 @@ export interface RunWriter {
 }
 
 /** Tests can override the merge `limits`. */
-export function runWriter(database: Database.Database, index: RunIndex, limits?: MergeLimits): RunWriter {
+export function runWriter(database: DatabaseSync, index: RunIndex, limits?: MergeLimits): RunWriter {
   const insert = database.prepare(`INSERT INTO ${index}_runs (level, live, first, next) VALUES (0, 1, ?, ?)`);
   const blocks = blockWriter(database, index);
   const merge = runMerger(database, index, limits);

@@ -4,12 +4,13 @@
  * tells which few references are worth a look-up. A purchase may be found although it was corrected, so the caller must check.
  * If the other order was erased before it was scanned, a purchase may be missed. It is still listed once it has a refund.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { hash128 } from "../../../lib/hash128.ts";
 import { namedDigestsOf } from "../../../market/money/book/movements.ts";
 import { currentDigest, referenceDigest, referencesByDigest } from "../../../market/money/order-payment.ts";
 import { sharersMax } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
+import { prepareArrays } from "../tables/statements.ts";
 import { KeyBloomFilter } from "./key-filter.ts";
 import { checkoutRow } from "./payment-index.ts";
 
@@ -24,7 +25,7 @@ interface PaymentListener {
 
 /** Returns a function that scans some more references, and returns true if none is left. */
 export function sharedPaymentFinder(
-  database: Database.Database,
+  database: DatabaseSync,
   read: (number: number) => OrderState | undefined,
   ofPayment: (
     digest: number,
@@ -35,17 +36,15 @@ export function sharedPaymentFinder(
   isRefused: (digest: number) => boolean,
   { onShared, onNamed }: PaymentListener,
 ): () => boolean {
-  const nextEvents = database
-    .prepare<number[], [position: number, number: number, digest: number | null]>(
-      "SELECT position, number, digest FROM payment_events WHERE (position, number) > (+?, +?) " +
-        `ORDER BY position, number LIMIT ${rowsPerStep}`,
-    )
-    .raw();
-  const nextOrders = database
-    .prepare<number[], [number: number, reference: string | null]>(
-      `SELECT number, reference FROM orders WHERE number > +? ORDER BY number LIMIT ${rowsPerStep}`,
-    )
-    .raw();
+  const nextEvents = prepareArrays<number[], [position: number, number: number, digest: number | null]>(
+    database,
+    "SELECT position, number, digest FROM payment_events WHERE (position, number) > (+?, +?) " +
+      `ORDER BY position, number LIMIT ${rowsPerStep}`,
+  );
+  const nextOrders = prepareArrays<number[], [number: number, reference: string | null]>(
+    database,
+    `SELECT number, reference FROM orders WHERE number > +? ORDER BY number LIMIT ${rowsPerStep}`,
+  );
   const [seen, digestBytes] = [new KeyBloomFilter(), Buffer.alloc(8)];
   let [lastEvent, lastOrder] = [[-1, -1], -1];
 

@@ -13,9 +13,10 @@
  * SQL indexes of idempotency keys and of holds' ids would cost a seventh of the checkout rate, and more with age.
  */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import type { RunIndex } from "../tables/sql-schema.ts";
+import { prepare } from "../tables/statements.ts";
 import {
   blockChecksum,
   blockDamage,
@@ -40,15 +41,16 @@ export interface IndexRun {
  * Returns a function that lists the *live* runs of an index, oldest first. A run is live if searches use it. The ranges
  * of live runs do not overlap.
  */
-export function liveRunsReader(database: Database.Database, index: RunIndex): () => readonly IndexRun[] {
-  const select = database.prepare(
+export function liveRunsReader(database: DatabaseSync, index: RunIndex): () => readonly IndexRun[] {
+  const select = prepare<[], IndexRun>(
+    database,
     `SELECT id, level, first, next FROM ${index}_runs WHERE live = 1 ORDER BY first`,
   );
-  return () => select.all() as IndexRun[];
+  return () => select.all();
 }
 
 /** Removes all rows numbered `from` or higher from an index. Their entries stay in the file, but are ignored. */
-export function trimRuns(database: Database.Database, index: RunIndex, from: number): void {
+export function trimRuns(database: DatabaseSync, index: RunIndex, from: number): void {
   database.prepare(`UPDATE ${index}_runs SET live = 0 WHERE first >= ?`).run(from);
   database.prepare(`UPDATE ${index}_runs SET next = $from WHERE next > $from`).run({ from });
 }
@@ -90,8 +92,8 @@ export const blockAfterSql = (index: RunIndex): string =>
   `${selectBlocksSql(index)} WHERE run = +? AND (hash, place) > (+?, +?) ORDER BY hash, place LIMIT 1`;
 
 /** List and search the runs in one transaction, because the writer may merge and delete them between two. */
-export function runSearcher(database: Database.Database, index: RunIndex): SearchRuns {
-  const blockUpTo = database.prepare<number[], StoredBlock>(blockUpToSql(index));
+export function runSearcher(database: DatabaseSync, index: RunIndex): SearchRuns {
+  const blockUpTo = prepare<number[], StoredBlock>(database, blockUpToSql(index));
   function* search(run: IndexRun, hash: number, after: number, before: number): Iterable<number> {
     for (let upTo = Math.min(before, run.next) - 1 - run.first; upTo >= 0;) {
       const stored = blockUpTo.get(run.id, hash, upTo);
@@ -114,9 +116,9 @@ export function runSearcher(database: Database.Database, index: RunIndex): Searc
 }
 
 /** Like `runSearcher`, but the lowest number comes first. */
-export function ascendingRunSearcher(database: Database.Database, index: RunIndex): SearchRuns {
-  const blockUpTo = database.prepare<number[], StoredBlock>(blockUpToSql(index));
-  const blockAfter = database.prepare<number[], StoredBlock>(blockAfterSql(index));
+export function ascendingRunSearcher(database: DatabaseSync, index: RunIndex): SearchRuns {
+  const blockUpTo = prepare<number[], StoredBlock>(database, blockUpToSql(index));
+  const blockAfter = prepare<number[], StoredBlock>(database, blockAfterSql(index));
   function* search(run: IndexRun, hash: number, after: number, before: number): Iterable<number> {
     let place = Math.max(-1, after - run.first);
     for (let stored = blockUpTo.get(run.id, hash, place) ?? blockAfter.get(run.id, hash, place); stored;) {
@@ -144,7 +146,7 @@ export interface BlockWriter {
   end(): void;
 }
 
-export function blockWriter(database: Database.Database, index: RunIndex): BlockWriter {
+export function blockWriter(database: DatabaseSync, index: RunIndex): BlockWriter {
   const insert = database.prepare(
     `INSERT INTO ${index}_blocks (run, hash, place, entries) VALUES (?, ?, ?, ?)`,
   );

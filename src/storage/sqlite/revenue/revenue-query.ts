@@ -2,7 +2,7 @@
  * Reads a revenue report from the SQLite database. It combines the stored sums with the newer orders and refunds that
  * are not summed yet.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { present } from "../../../lib/assert.ts";
 import { position } from "../../../lib/units.ts";
 import {
@@ -10,6 +10,7 @@ import {
   type RevenueReport,
   RevenueReportBuilder,
 } from "../../../market/revenue/revenue-report.ts";
+import { prepareColumn, transactional } from "../tables/statements.ts";
 import { storedRevenueReader } from "./revenue-tables.ts";
 import { createRevenueSummer, emptySumsFrom, revenueWorkLimits } from "./unsummed-revenue.ts";
 
@@ -17,14 +18,12 @@ import { createRevenueSummer, emptySumsFrom, revenueWorkLimits } from "./unsumme
  * Returns a function that reads a revenue report. That function returns `undefined` while too many orders and refunds
  * are missing from the stored sums.
  */
-export function revenueQuery(
-  database: Database.Database,
-): (bounds: PeriodBounds) => RevenueReport | undefined {
+export function revenueQuery(database: DatabaseSync): (bounds: PeriodBounds) => RevenueReport | undefined {
   const stored = storedRevenueReader(database);
   const read = createRevenueSummer(database);
-  const positionNow = database.prepare("SELECT position FROM state").pluck();
-  const nameOf = database.prepare("SELECT name FROM items WHERE id = +?").pluck();
-  return database.transaction((bounds: PeriodBounds) => {
+  const positionNow = prepareColumn(database, "SELECT position FROM state");
+  const nameOf = prepareColumn(database, "SELECT name FROM items WHERE id = +?");
+  return transactional(database, (bounds: PeriodBounds) => {
     const mark = stored.mark();
     const unsummed = emptySumsFrom(mark);
     if (!read(unsummed, revenueWorkLimits.report)) return undefined;

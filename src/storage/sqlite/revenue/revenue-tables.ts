@@ -15,13 +15,14 @@
  * `tax_totals` and `tax_mark`. Nothing reads them.
  */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import { addCash, type CashTotals, cashTotals } from "../../../market/revenue/cash-totals.ts";
 import { type ExactSum, toExactSum } from "../../../market/revenue/exact-sum.ts";
 import { SalesByItem } from "../../../market/revenue/item-sums.ts";
 import { addTotals, type RevenueSums, type RevenueTotals } from "../../../market/revenue/revenue-sums.ts";
 import { addTaxTotals, type TaxEntry, zeroTaxTotals } from "../../../market/revenue/tax-totals.ts";
+import { prepareArrays, prepareColumn } from "../tables/statements.ts";
 
 /**
  * How far the revenue sums reach: the number of the first order that is not summed, and the positions of the last
@@ -95,16 +96,17 @@ export interface StoredRevenue {
   items(first: number, end: number): Iterable<Uint8Array>;
 }
 
-export function storedRevenueReader(database: Database.Database): StoredRevenue {
+export function storedRevenueReader(database: DatabaseSync): StoredRevenue {
   const mark = database.prepare(
     "SELECT next_order AS nextOrder, returns, cancellations, refunds FROM sales_mark NATURAL JOIN cash_mark NATURAL JOIN tax_sums_mark",
   );
-  const cash = database.prepare("SELECT * FROM cash_totals WHERE quarter >= +? AND quarter < +?").raw();
-  const taxes = database.prepare("SELECT * FROM tax_sums WHERE quarter >= +? AND quarter < +?").raw();
-  const totals = database.prepare("SELECT * FROM sales_totals WHERE quarter >= +? AND quarter < +?").raw();
-  const pieces = database
-    .prepare("SELECT sums FROM item_sales WHERE level = +? AND span >= +? AND span < +?")
-    .pluck();
+  const cash = prepareArrays(database, "SELECT * FROM cash_totals WHERE quarter >= +? AND quarter < +?");
+  const taxes = prepareArrays(database, "SELECT * FROM tax_sums WHERE quarter >= +? AND quarter < +?");
+  const totals = prepareArrays(database, "SELECT * FROM sales_totals WHERE quarter >= +? AND quarter < +?");
+  const pieces = prepareColumn(
+    database,
+    "SELECT sums FROM item_sales WHERE level = +? AND span >= +? AND span < +?",
+  );
 
   /**
    * Yields the stored per-item sums for the time spans from `first` to `end` of this level. To read few rows, it covers
@@ -140,25 +142,24 @@ export function storedRevenueReader(database: Database.Database): StoredRevenue 
  * Returns a function that adds `sums` to the stored revenue totals, and saves `mark` as the new watermark. Call that
  * function inside a transaction.
  */
-export function revenueAdder(
-  database: Database.Database,
-): (sums: RevenueSums, mark: RevenueWatermark) => void {
+export function revenueAdder(database: DatabaseSync): (sums: RevenueSums, mark: RevenueWatermark) => void {
   const setMark = database.prepare(
     "REPLACE INTO sales_mark VALUES (1, $nextOrder, $returns, $cancellations)",
   );
   const setCashMark = database.prepare("REPLACE INTO cash_mark SELECT *, ? FROM sales_mark");
   const setCash = database.prepare("REPLACE INTO cash_totals VALUES (?, ?)");
   const setTaxMark = database.prepare("REPLACE INTO tax_sums_mark SELECT * FROM cash_mark");
-  const getTax = database
-    .prepare("SELECT * FROM tax_sums WHERE quarter = +? AND label = +? AND included = +?")
-    .raw();
+  const getTax = prepareArrays(
+    database,
+    "SELECT * FROM tax_sums WHERE quarter = +? AND label = +? AND included = +?",
+  );
   const setTax = database.prepare("REPLACE INTO tax_sums VALUES (?, ?, ?, ?, ?, ?, ?, ?)");
   const stored = storedRevenueReader(database);
-  const getTotals = database.prepare("SELECT * FROM sales_totals WHERE quarter = +?").raw();
+  const getTotals = prepareArrays(database, "SELECT * FROM sales_totals WHERE quarter = +?");
   const setTotals = database.prepare("REPLACE INTO sales_totals VALUES (?, ?, ?, ?, ?, ?)");
   const ofSpan = "FROM item_sales WHERE level = +? AND span = +?";
-  const countPieces = database.prepare(`SELECT count(*) ${ofSpan}`).pluck();
-  const getPieces = database.prepare(`SELECT sums ${ofSpan}`).pluck();
+  const countPieces = prepareColumn(database, `SELECT count(*) ${ofSpan}`);
+  const getPieces = prepareColumn(database, `SELECT sums ${ofSpan}`);
   const removePieces = database.prepare(`DELETE ${ofSpan}`);
   const insertPiece = database.prepare("INSERT INTO item_sales (level, span, sums) VALUES (?, ?, ?)");
   const itemSums = new SalesByItem();
@@ -219,8 +220,9 @@ export function revenueAdder(
       }
       for (const { span, piece } of spans) addToSpan(level, span, piece);
     }
-    setMark.run(mark);
-    setCashMark.run(mark.refunds);
+    const { refunds, ...salesMark } = mark;
+    setMark.run(salesMark);
+    setCashMark.run(refunds);
     setTaxMark.run();
   };
 }

@@ -5,9 +5,11 @@
  * The stored sums can miss rows after a crash, after an older version has run, or after the database was copied from
  * another replica. The missing rows are then read from the database in small batches.
  */
-import Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import { toReadFailure } from "../file/file-failure.ts";
+import { isSqliteError } from "../tables/sqlite-error.ts";
+import { fileOf } from "../tables/statements.ts";
 import { revenueAdder, storedRevenueReader } from "./revenue-tables.ts";
 import { addNextOrder, createRevenueSummer, emptySumsFrom, revenueWorkLimits } from "./unsummed-revenue.ts";
 
@@ -22,7 +24,7 @@ export interface RevenueWriter {
 }
 
 export function revenueWriter(
-  database: Database.Database,
+  database: DatabaseSync,
   work: Readonly<Record<"stored" | "step", number>> = revenueWorkLimits,
 ): RevenueWriter {
   const read = createRevenueSummer(database);
@@ -41,7 +43,7 @@ export function revenueWriter(
         unsummed = emptySumsFrom(unsummed.mark);
       } catch (error) {
         // Pass SQLite's own errors on unchanged, because they may mean that the disk is full.
-        throw error instanceof Database.SqliteError ? error : toReadFailure(database.name, error, false);
+        throw isSqliteError(error) ? error : toReadFailure(fileOf(database), error, false);
       }
     },
     get isBehind() {

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import Database from "better-sqlite3";
 import * as fc from "fast-check";
 import { apply, type Command, emptyMarket, latestRules, schema } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
@@ -19,6 +18,7 @@ import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import { sampleKey } from "../../store/sample-entries.test-support.ts";
 import { checkDerivedTables } from "../check-derived-tables.ts";
+import { memoryDatabase, openDatabase } from "../databases.test-support.ts";
 import { writeZeroUnsigned } from "../file/unsigned-zero.ts";
 import { indexWriter } from "../indexes/index-writer.ts";
 import { failsWith, Scratch } from "../scratch.test-support.ts";
@@ -189,7 +189,7 @@ test("a revenue report equals a plain sum over all orders, despite clock jumps, 
     const nearOrder = (): number =>
       present(quarters[integerBetween(random, 0, quarters.length - 1)], "an order") +
       integerBetween(random, -1, 1);
-    const database = new Database(":memory:").exec(allTablesSql);
+    const database = memoryDatabase(allTablesSql);
     const report = revenueQuery(database);
     const checkThrough = (count: number): void => {
       const some = [nearOrder(), nearOrder(), ...(random() < 0.3 ? [0, 2 * firstQuarter] : [])];
@@ -243,10 +243,7 @@ test("a revenue report equals a plain sum over all orders, despite clock jumps, 
 test("the revenue report's tax totals are correct even after an older Bazaar, which does not maintain them, has written to the database", async () => {
   const entries = randomEntries(1, { entries: 120, quartersPerJump: 3, linesMax: 3, hasTaxes: true });
   const bounds = [0, firstQuarter + 3, firstQuarter + 9, 2 * firstQuarter];
-  const [model, database] = [
-    openMemoryStore(),
-    writeZeroUnsigned(new Database(":memory:")).exec(allTablesSql),
-  ];
+  const [model, database] = [openMemoryStore(), writeZeroUnsigned(memoryDatabase(allTablesSql))];
   const [write, report] = [
     groupWriter(database, indexWriter(database), noOpRevenueWriter),
     revenueQuery(database),
@@ -292,7 +289,7 @@ test("after a store copies another store's state, its revenue reports are unavai
   for (const each of [store, model])
     each.append(logIndex(entries.length), term(1), present(entries.at(-1), "an entry"));
   await store.flush();
-  const file = new Database(scratch.file, { readonly: true });
+  const file = openDatabase(scratch.file, { readOnly: true });
   // Wait until the background summing reaches the cancellations, which it does last.
   const hasSteps = file.prepare("SELECT 1 FROM sales_mark WHERE cancellations > 0");
   while (hasSteps.get() === undefined) await setTimeout(10);

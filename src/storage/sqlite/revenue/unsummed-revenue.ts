@@ -2,7 +2,7 @@
  * Reads the newest orders and refunds, which the stored revenue sums (revenue-tables.ts) do not include yet, and sums
  * them in memory.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { assert, present } from "../../../lib/assert.ts";
 import { position as toPosition } from "../../../lib/units.ts";
 import { orderEventsIn } from "../../../market/changes/event-changes.ts";
@@ -23,6 +23,7 @@ import {
   orderStateFromColumns,
 } from "../tables/columns.ts";
 import { orderChangesLoader } from "../tables/order-changes.ts";
+import { prepare, prepareArrays, prepareColumn } from "../tables/statements.ts";
 import type { StateBounds } from "../tables/tables.ts";
 import type { RevenueWatermark } from "./revenue-tables.ts";
 
@@ -111,14 +112,14 @@ const orderNumberOf = (row: RefundColumns): number =>
  * caught up. It ignores the rows of a snapshot that is still being copied, and those after `end`.
  */
 export function createRevenueSummer(
-  database: Database.Database,
+  database: DatabaseSync,
   end?: RevenueWatermark,
 ): (unsummed: UnsummedRevenue, workMax: number) => boolean {
   const state = database.prepare("SELECT next_order AS nextOrder, position FROM state");
   const selectOrders = `SELECT side, at, lines, number, total_minor, details FROM orders ${joinOrderDetailsSql} WHERE`;
-  const orders = database.prepare(`${selectOrders} number >= +? AND number < +? ORDER BY number`).raw();
-  const oneOrder = database.prepare(`SELECT * FROM order_states ${joinOrderDetailsSql} WHERE number = +?`);
-  const afterGap = database.prepare("SELECT next FROM skipped_orders WHERE first = +?").pluck();
+  const orders = prepareArrays(database, `${selectOrders} number >= +? AND number < +? ORDER BY number`);
+  const oneOrder = prepare(database, `SELECT * FROM order_states ${joinOrderDetailsSql} WHERE number = +?`);
+  const afterGap = prepareColumn(database, "SELECT next FROM skipped_orders WHERE first = +?");
   const between = "WHERE position > +? AND position <= +? ORDER BY position";
   const refundTables = [
     ["returns", database.prepare(`SELECT position, number FROM returns ${between}`)],

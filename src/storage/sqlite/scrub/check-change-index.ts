@@ -4,18 +4,20 @@ import { mergeByPosition } from "../../../market/state/changes-page.ts";
 import { liveRunsReader, runSearcher } from "../indexes/sorted-runs.ts";
 import { changeMarkSql, hashesOfRow, hourOf, type Stretch } from "../search/change-index.ts";
 import { changeSourcesReader } from "../tables/change-sources.ts";
+import { prepare, prepareColumn, transactional } from "../tables/statements.ts";
 import { type Check, rowsPerTransaction } from "./check.ts";
 
 export const checkChangeIndex: Check = (database, _, pace) => {
-  const selectMark = database.prepare<[], number>(`SELECT ${changeMarkSql}`).pluck();
+  const selectMark = prepareColumn<[], number>(database, `SELECT ${changeMarkSql}`);
   let mark = selectMark.get() ?? 0;
   const [live, search] = [liveRunsReader(database, "change"), runSearcher(database, "change")];
-  const stretchAt = database.prepare<[number], Stretch>(
+  const stretchAt = prepare<[number], Stretch>(
+    database,
     "SELECT * FROM change_hours WHERE first <= +? ORDER BY first DESC LIMIT 1",
   );
   const sources = changeSourcesReader(database);
   let [checked, previousFirst] = [0, 0];
-  const checkRange = database.transaction((): string | undefined => {
+  const checkRange = transactional(database, (): string | undefined => {
     // The writer may have emptied the index meanwhile.
     mark = Math.max(checked, Math.min(mark, selectMark.get() ?? 0));
     const runs = live();

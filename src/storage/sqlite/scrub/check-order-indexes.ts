@@ -2,7 +2,7 @@
  * Verifies that every index of orders finds each order. Surplus entries are legal: erasures and abandoned copies leave
  * them behind, and queries examine each candidate.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import type { Position } from "../../../lib/units.ts";
 import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import { fulfillmentStateOf } from "../../../market/changes/order-units.ts";
@@ -14,6 +14,7 @@ import { forEachIndexHash } from "../indexes/order-hashes.ts";
 import { type IndexRun, liveRunsReader, runSearcher } from "../indexes/sorted-runs.ts";
 import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "../tables/columns.ts";
 import { orderChangesLoader } from "../tables/order-changes.ts";
+import { prepare } from "../tables/statements.ts";
 import { type Check, checkInRanges } from "./check.ts";
 
 export const checkOrderIndexes: Check = (database, bounds, pace) => {
@@ -38,9 +39,7 @@ export const checkOrderIndexes: Check = (database, bounds, pace) => {
 };
 
 /** Returns a function that tells whether an order is found by each of its items, its customer and its references. */
-function lookupVerifier(
-  database: Database.Database,
-): (order: OrderRow, runs: readonly IndexRun[]) => boolean {
+function lookupVerifier(database: DatabaseSync): (order: OrderRow, runs: readonly IndexRun[]) => boolean {
   const { ofItem, ofCustomer, ofReference } = orderFinder(database);
   const search = runSearcher(database, "order");
   return (order, runs) => {
@@ -70,8 +69,9 @@ interface FulfillmentColumns extends OrderStateColumns {
 }
 
 /** Returns a function that tells whether an order's indexed state has held at every position since `changed`. */
-function fulfillmentVerifier(database: Database.Database): (number: number) => boolean {
-  const select = database.prepare<[number], FulfillmentColumns>(
+function fulfillmentVerifier(database: DatabaseSync): (number: number) => boolean {
+  const select = prepare<[number], FulfillmentColumns>(
+    database,
     `SELECT * FROM order_fulfillment CROSS JOIN order_states USING (number) ${joinOrderDetailsSql} WHERE number = +?`,
   );
   const withChanges = orderChangesLoader(database);

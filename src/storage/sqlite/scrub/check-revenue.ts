@@ -4,7 +4,7 @@
  * The sums of every item and period may not fit into memory. So each side is folded into a *fingerprint*: the total of
  * all amounts, each multiplied by a hash of what it counts. It is the same however the amounts are split into pieces.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { fnv1a } from "../../../lib/fnv.ts";
 import type { ExactSum } from "../../../market/revenue/exact-sum.ts";
 import { SalesByItem } from "../../../market/revenue/item-sums.ts";
@@ -17,6 +17,7 @@ import {
   topSpanLevel,
 } from "../revenue/revenue-tables.ts";
 import { createRevenueSummer, emptySumsFrom } from "../revenue/unsummed-revenue.ts";
+import { prepareArrays, transactional } from "../tables/statements.ts";
 import type { Check } from "./check.ts";
 
 /** About how many order lines are summed in one transaction. */
@@ -24,10 +25,10 @@ const linesPerTransaction = 2_000;
 
 export const checkRevenue: Check = (database, _, pace) => {
   const [stored, computed] = [new Fingerprint(), new Fingerprint()];
-  const end = database.transaction(addStoredSums)(database, stored);
+  const end = transactional(database, addStoredSums)(database, stored);
   // Without a mark, reports ignore the stored sums, and the writer replaces them.
   if (end === undefined) return undefined;
-  const sumNextRows = database.transaction(createRevenueSummer(database, end));
+  const sumNextRows = transactional(database, createRevenueSummer(database, end));
   for (let step = emptySumsFrom(), isDone = false; !isDone; step = emptySumsFrom(step.mark)) {
     pace();
     isDone = sumNextRows(step, linesPerTransaction);
@@ -38,7 +39,7 @@ export const checkRevenue: Check = (database, _, pace) => {
     : "the stored revenue sums differ from the orders and refunds";
 };
 
-function addStoredSums(database: Database.Database, to: Fingerprint): RevenueWatermark | undefined {
+function addStoredSums(database: DatabaseSync, to: Fingerprint): RevenueWatermark | undefined {
   const stored = storedRevenueReader(database);
   const mark = stored.mark();
   if (mark === undefined) return undefined;
@@ -46,10 +47,11 @@ function addStoredSums(database: Database.Database, to: Fingerprint): RevenueWat
   for (const [quarter, totals] of stored.totals(...allTime)) to.add(`sales ${quarter}`, totals);
   for (const [quarter, totals] of stored.cash(...allTime)) to.add(`cash ${quarter}`, totals);
   to.addTaxes(stored.taxes(...allTime));
-  const pieces = database.prepare<[], [number, number, Uint8Array]>(
+  const pieces = prepareArrays<[], [number, number, Uint8Array]>(
+    database,
     "SELECT level, span, sums FROM item_sales",
   );
-  for (const piece of pieces.raw().iterate()) to.addItems(...piece);
+  for (const piece of pieces.iterate()) to.addItems(...piece);
   return mark;
 }
 

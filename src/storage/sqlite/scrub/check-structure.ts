@@ -1,8 +1,9 @@
 /** Verifies the structure of the file. Reading rows relies on it: a search in a damaged tree may never end. */
-import Database from "better-sqlite3";
+import { DatabaseSync } from "node:sqlite";
 import { changeMarkSql } from "../search/change-index.ts";
 import { hasFormat, upgradeFile } from "../tables/file-upgrades.ts";
 import { allTablesSql, runIndexes } from "../tables/sql-schema.ts";
+import { fileOf, prepareArrays, selectValue, transactional } from "../tables/statements.ts";
 import type { Check } from "./check.ts";
 
 /**
@@ -10,21 +11,17 @@ import type { Check } from "./check.ts";
  * would miss a page that two trees claim.
  */
 export const checkPages: Check = (database) => {
-  const result = String(database.pragma("integrity_check(1)", { simple: true }));
-  return result === "ok" ? undefined : `${database.name} is damaged (${result.split("\n").at(-1)})`;
+  const result = String(selectValue(database, "PRAGMA integrity_check(1)"));
+  return result === "ok" ? undefined : `${fileOf(database)} is damaged (${result.split("\n").at(-1)})`;
 };
 
 /** The declarations of tables, indexes, views and triggers, by name. Releases differ in their spaces and quotes. */
-function readDeclarations(database: Database.Database): ReadonlyMap<string, string> {
-  const select = database.prepare<[], [string, string]>(
+function readDeclarations(database: DatabaseSync): ReadonlyMap<string, string> {
+  const select = prepareArrays<[], [string, string]>(
+    database,
     "SELECT name, sql FROM sqlite_schema WHERE sql IS NOT NULL",
   );
-  return new Map(
-    select
-      .raw()
-      .all()
-      .map(([name, sql]) => [name, sql.match(/\w+|[^\s"]/g)?.join(" ") ?? ""]),
-  );
+  return new Map(select.all().map(([name, sql]) => [name, sql.match(/\w+|[^\s"]/g)?.join(" ") ?? ""]));
 }
 
 /**
@@ -32,8 +29,8 @@ function readDeclarations(database: Database.Database): ReadonlyMap<string, stri
  * otherwise show only in a later write. Whatever an operator has added is ignored.
  */
 export const checkDeclarations: Check = (database) => {
-  const model = new Database(":memory:");
-  const compare = database.transaction(() => {
+  const model = new DatabaseSync(":memory:");
+  const compare = transactional(database, () => {
     model.exec(`BEGIN; ${allTablesSql}`);
     for (const format of ["orderRuns", "keyRuns"] as const)
       if (hasFormat(database, format)) upgradeFile(model, format);

@@ -1,6 +1,7 @@
 /** What the checks of a scrub (scrub.ts) have in common. */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import type { AppendOnlyRows } from "../../store/row-ranges.ts";
+import { transactional } from "../tables/statements.ts";
 import { readRowsFrom, type StateBounds } from "../tables/tables.ts";
 
 /**
@@ -8,11 +9,7 @@ import { readRowsFrom, type StateBounds } from "../tables/tables.ts";
  * throw on damaged rows. It calls `pace` between its transactions, when the writer may change the file. So it must read
  * a row, and what is derived from that row, in one transaction.
  */
-export type Check = (
-  database: Database.Database,
-  bounds: StateBounds,
-  pace: () => void,
-) => string | undefined;
+export type Check = (database: DatabaseSync, bounds: StateBounds, pace: () => void) => string | undefined;
 
 export const rowsPerTransaction = 250;
 
@@ -36,7 +33,7 @@ export function checkInRanges<Table extends "orders" | "journal">(
     }
     isDone = true;
   }
-  const checkInTransaction = database.transaction(checkRange);
+  const checkInTransaction = transactional(database, checkRange);
   while (!isDone) {
     pace();
     const problem = checkInTransaction(nextRange());

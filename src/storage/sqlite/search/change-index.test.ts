@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import type { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, test } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import Database from "better-sqlite3";
 import { testSeed } from "../../../../scripts/test-seed.ts";
 import { schema } from "../../../app/schema.ts";
 import { ByteReader } from "../../../lib/bytes.ts";
@@ -14,6 +14,7 @@ import { findAllChanges, findAllOrders } from "../../store/all-pages.test-suppor
 import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
+import { memoryDatabase, openDatabase } from "../databases.test-support.ts";
 import { drawnShop, itemNames, soldOnceItem } from "../drawn-shop.test-support.ts";
 import { indexWriter } from "../indexes/index-writer.ts";
 import { hashOfItem } from "../indexes/order-hashes.ts";
@@ -26,6 +27,7 @@ import { checkChangeIndex } from "../scrub/check-change-index.ts";
 import { scrub } from "../scrub.ts";
 import { EntryGroup } from "../tables/entry-group.ts";
 import { allTablesSql } from "../tables/sql-schema.ts";
+import { transactional } from "../tables/statements.ts";
 import { createMemoryDatabase, entriesWriter, openSampleDatabase } from "../write-entries.test-support.ts";
 import { groupWriter } from "../write-group.ts";
 import { changeIndexWriter, hashOfPrice, hashOfUse } from "./change-index.ts";
@@ -36,8 +38,8 @@ afterEach(() => scratch.end());
 
 type Reader = Pick<Store, "changes" | "orders">;
 
-function withFile<T>(use: (database: Database.Database) => T): T {
-  const database = new Database(scratch.file);
+function withFile<T>(use: (database: DatabaseSync) => T): T {
+  const database = openDatabase(scratch.file);
   try {
     return use(database);
   } finally {
@@ -148,7 +150,7 @@ test("an item's orders, and changes by item, by period and backward equal a scan
       write(group.seal());
       append(model, entries);
       const index = changeIndexWriter(database, { lagMax: 0, stepMs: shop.pick([0, 0, 1_000]) });
-      for (let steps = shop.below(60); steps > 0; steps--) database.transaction(index.step)();
+      for (let steps = shop.below(60); steps > 0; steps--) transactional(database, index.step)();
       await assertEqualsScan(readerOf(queries), model, shop, `BAZAAR_TEST_SEED=${seed}, round ${round}`);
     }
     assert.deepEqual(queries.digest().problems, []);
@@ -157,7 +159,7 @@ test("an item's orders, and changes by item, by period and backward equal a scan
 
 test("an item's changes, its orders and a day's changes take as many statements after ten times the history", (t) => {
   let statements = 0;
-  const database = new Database(":memory:", { verbose: () => statements++ }).exec(allTablesSql);
+  const database = memoryDatabase(allTablesSql, () => statements++);
   t.after(() => database.close());
   database.exec("INSERT INTO market VALUES (1, 'a', 1, NULL)");
   const [shop, write, { changes, orders }] = [
@@ -254,7 +256,8 @@ test("a store that cannot index a row warns and keeps writing, and leaves the ve
   const database = openSampleDatabase(scratch.file);
   entriesWriter(database)(shop.draw(300));
   for (const table of ["runs", "blocks", "hours", "mark"]) database.exec(`DELETE FROM change_${table}`);
-  database.exec("UPDATE orders SET lines = '[' WHERE number = 0").close();
+  database.exec("UPDATE orders SET lines = '[' WHERE number = 0");
+  database.close();
   const warnings: string[] = [];
   const store = await scratch.open({ warn: (message) => warnings.push(message) });
   await append(store, shop.draw(5)).flush();
@@ -266,7 +269,7 @@ test("a store that cannot index a row warns and keeps writing, and leaves the ve
 });
 
 test("an ascending search finds a hash's numbers across blocks and runs", (t) => {
-  const database = new Database(":memory:").exec(allTablesSql);
+  const database = memoryDatabase(allTablesSql);
   t.after(() => database.close());
   const [{ below }, writer] = [drawnShop(testSeed), runWriter(database, "change")];
   const hashes = Array.from({ length: 9_000 }, () => 2 * below(3) + 1);

@@ -10,7 +10,7 @@
  * No order waits for this index. The writer thread builds it from stored rows, in short steps between its transactions.
  * So an older file, a restored backup and a copied state need no migration of their own: their mark is merely low.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { type JournalChange, schema } from "../../../app/schema.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { type ChangesFilter, mergeByPosition } from "../../../market/state/changes-page.ts";
@@ -23,6 +23,7 @@ import { uniteDescending } from "../indexes/payment-index.ts";
 import { runWriter } from "../indexes/run-writer.ts";
 import { ascendingRunSearcher, liveRunsReader, runSearcher } from "../indexes/sorted-runs.ts";
 import { changeSourcesReader, type PositionRange } from "../tables/change-sources.ts";
+import { prepare, prepareArrays, prepareColumn } from "../tables/statements.ts";
 
 export const changeMarkSql = "ifnull((SELECT position FROM change_mark), 0)";
 
@@ -65,17 +66,19 @@ export interface ChangeIndexWriter {
 
 /** Indexing begins once more than `lagMax` positions wait. A step works for about `stepMs`, and indexes at least one. */
 export function changeIndexWriter(
-  database: Database.Database,
+  database: DatabaseSync,
   { lagMax, stepMs } = { lagMax: 256, stepMs: 25 },
 ): ChangeIndexWriter {
   // The rows of an unfinished copy may be removed again.
-  const unindexed = database
-    .prepare<[], PositionRange>(
-      `SELECT ${changeMarkSql} AS mark, position FROM state WHERE position > mark + ${lagMax} AND NOT EXISTS (SELECT 1 FROM copying)`,
-    )
-    .raw();
-  const lastStretch = database.prepare<[], Stretch>("SELECT * FROM change_hours ORDER BY first DESC LIMIT 1");
-  const putStretch = database.prepare<Stretch>("REPLACE INTO change_hours VALUES ($first, $last, $hour)");
+  const unindexed = prepareArrays<[], PositionRange>(
+    database,
+    `SELECT ${changeMarkSql} AS mark, position FROM state WHERE position > mark + ${lagMax} AND NOT EXISTS (SELECT 1 FROM copying)`,
+  );
+  const lastStretch = prepare<[], Stretch>(
+    database,
+    "SELECT * FROM change_hours ORDER BY first DESC LIMIT 1",
+  );
+  const putStretch = prepare<[Stretch]>(database, "REPLACE INTO change_hours VALUES ($first, $last, $hour)");
   const setMark = database.prepare("REPLACE INTO change_mark VALUES (1, ?)");
   const sources = changeSourcesReader(database);
   let runs = runWriter(database, "change");
@@ -121,13 +124,14 @@ export function changeIndexWriter(
  * order. Use them within one transaction.
  */
 export function changeRangeFinder(
-  database: Database.Database,
+  database: DatabaseSync,
 ): (filter: ChangesFilter) => Iterable<PositionRange> {
-  const selectMark = database.prepare<[], number>(`SELECT ${changeMarkSql}`).pluck();
+  const selectMark = prepareColumn<[], number>(database, `SELECT ${changeMarkSql}`);
   const live = liveRunsReader(database, "change");
   const [ascending, descending] = [ascendingRunSearcher(database, "change"), runSearcher(database, "change")];
   // The unary plus makes SQLite search by hour, and not walk from the cursor to the present.
-  const nextStretches = database.prepare<number[], Stretch>(
+  const nextStretches = prepare<number[], Stretch>(
+    database,
     "SELECT * FROM change_hours WHERE hour BETWEEN +? AND +? AND +last > +? ORDER BY +first LIMIT 64",
   );
 
@@ -167,11 +171,12 @@ export function changeRangeFinder(
  * Returns a function that lists the orders that may have taken units of an item, newest first. `scan` finds those that
  * the index does not cover yet. Use the list within one transaction.
  */
-export function usedItemFinder(database: Database.Database, scan: FindOrders<number>) {
-  const selectMark = database.prepare<[], number>(`SELECT ${changeMarkSql}`).pluck();
-  const orderBelow = database
-    .prepare<[number], number>("SELECT max(number) FROM orders WHERE number < +?")
-    .pluck();
+export function usedItemFinder(database: DatabaseSync, scan: FindOrders<number>) {
+  const selectMark = prepareColumn<[], number>(database, `SELECT ${changeMarkSql}`);
+  const orderBelow = prepareColumn<[number], number>(
+    database,
+    "SELECT max(number) FROM orders WHERE number < +?",
+  );
   const [live, search] = [liveRunsReader(database, "change"), runSearcher(database, "change")];
   const { firstOrderAfter, positionFrom } = changeSourcesReader(database);
   return function* (item: number, onlyMissed: boolean, after: number, before: number): Iterable<number> {

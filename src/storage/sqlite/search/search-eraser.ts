@@ -2,12 +2,13 @@
  * Removes an erased customer's texts from the search index. They are replaced by spaces of the same length, so that
  * SQLite overwrites them in place.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../../app/schema.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import { orderEventsIn } from "../../../market/changes/event-changes.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
+import { prepare } from "../tables/statements.ts";
 import { customerHash, eventSearchText, orderSearchText } from "./search-tables.ts";
 
 /**
@@ -19,8 +20,9 @@ export interface SearchEraser {
   journalRow(erased: JournalRow): void;
 }
 
-export function searchEraser(database: Database.Database): SearchEraser {
-  const selectBlock = database.prepare<[number], { first: number; next: number; texts: Buffer }>(
+export function searchEraser(database: DatabaseSync): SearchEraser {
+  const selectBlock = prepare<[number], { first: number; next: number; texts: Uint8Array }>(
+    database,
     "SELECT first, next, texts FROM order_texts WHERE first <= +? ORDER BY first DESC LIMIT 1",
   );
   const updateBlock = database.prepare("UPDATE order_texts SET texts = ? WHERE first = +?");
@@ -34,7 +36,7 @@ export function searchEraser(database: Database.Database): SearchEraser {
     order(erased) {
       const block = selectBlock.get(erased.number);
       if (block === undefined || erased.number >= block.next) return;
-      const { first, texts } = block;
+      const [first, texts] = [block.first, Buffer.from(block.texts)];
       let start = 0;
       for (let number = first; number < erased.number; number++) start = texts.indexOf("\n", start) + 1;
       texts

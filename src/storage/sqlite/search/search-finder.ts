@@ -3,13 +3,14 @@
  * must check each. Use it within one transaction.
  */
 import { isAscii } from "node:buffer";
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import type { OrderNumber } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
 import { foldForSearch, searchPattern } from "../../../market/values/search-text.ts";
 import type { OrderFilter } from "../../store/port.ts";
 import { type FindOrders, iterateInChunks, numbersPerChunk } from "../indexes/order-finder.ts";
 import { type JournalColumns, journalFromColumns } from "../tables/columns.ts";
+import { prepare, prepareColumn } from "../tables/statements.ts";
 import { readRowsFrom, type StateBounds } from "../tables/tables.ts";
 import { customerHash, searchIndexCoverageReader } from "./search-tables.ts";
 
@@ -21,7 +22,7 @@ interface SearchBlock {
   readonly next: number;
   readonly items: string;
   /** The searchable texts of the block's orders, one line per order. Null if they were not asked for. */
-  readonly texts: Buffer | null;
+  readonly texts: Uint8Array | null;
 }
 
 /**
@@ -52,7 +53,8 @@ function textScanner(pattern: RegExp): BlockScan {
   return (blocks) =>
     blocks.flatMap(({ first, texts }) => {
       if (texts === null) return [];
-      const lines = isAscii(texts) ? texts.toString("latin1") : foldForSearch(texts.toString());
+      const bytes = Buffer.from(texts.buffer, texts.byteOffset, texts.length);
+      const lines = isAscii(bytes) ? bytes.toString("latin1") : foldForSearch(bytes.toString());
       return matches(lines) ? ordersWithMatchingLine(first, lines, matches) : [];
     });
 }
@@ -69,20 +71,21 @@ export interface SearchFinder {
   readonly ofUsedItem: FindOrders<number>;
 }
 
-export function searchFinder(database: Database.Database): SearchFinder {
+export function searchFinder(database: DatabaseSync): SearchFinder {
   const extent = searchIndexCoverageReader(database);
-  const selectNumbers = database
-    .prepare(
-      `SELECT number FROM orders WHERE number > +? AND number < +? ORDER BY number DESC LIMIT ${numbersPerChunk}`,
-    )
-    .pluck();
+  const selectNumbers = prepareColumn(
+    database,
+    `SELECT number FROM orders WHERE number > +? AND number < +? ORDER BY number DESC LIMIT ${numbersPerChunk}`,
+  );
   const allOrders = iterateInChunks<undefined>((_, ...range) => selectNumbers.all(...range) as OrderNumber[]);
-  const selectBlocks = database.prepare<{ withTexts: number; below: number }, SearchBlock>(
+  const selectBlocks = prepare<[{ withTexts: number; below: number }], SearchBlock>(
+    database,
     "SELECT first, next, items, iif($withTexts, texts, NULL) AS texts " +
       `FROM order_texts WHERE first < +$below ORDER BY first DESC LIMIT ${blocksPerRead}`,
   );
   // An ASCII text is already folded, so SQLite can rule it out if it lacks a word of the search text.
-  const selectEvents = database.prepare<[number, number, string], { number: number; text: string }>(
+  const selectEvents = prepare<[number, number, string], { number: number; text: string }>(
+    database,
     "SELECT number, text FROM order_events CROSS JOIN event_texts USING (position) " +
       "WHERE number >= +? AND number < +? AND (instr(text, ?) OR length(text) < octet_length(text))",
   );
@@ -136,15 +139,14 @@ export function searchFinder(database: Database.Database): SearchFinder {
  * position `after`, and within `bounds`.
  */
 export function customerJournalFinder(
-  database: Database.Database,
+  database: DatabaseSync,
 ): (customer: string, after: number, bounds: StateBounds) => Iterable<JournalRow> {
   const extent = searchIndexCoverageReader(database);
-  const selectPositions = database
-    .prepare(
-      "SELECT position FROM journal_customers WHERE position > +? AND position <= +? AND hash = +? ORDER BY position",
-    )
-    .pluck();
-  const selectRow = database.prepare("SELECT * FROM journal WHERE position = +?");
+  const selectPositions = prepareColumn<number[], number>(
+    database,
+    "SELECT position FROM journal_customers WHERE position > +? AND position <= +? AND hash = +? ORDER BY position",
+  );
+  const selectRow = prepare(database, "SELECT * FROM journal WHERE position = +?");
   return function* (customer, after, bounds) {
     for (const position of selectPositions.all(after, bounds.position, customerHash(customer)))
       yield journalFromColumns(selectRow.get(position) as JournalColumns);

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, type TestContext, test } from "node:test";
-import Database from "better-sqlite3";
 import { goods, idempotencyKeyId, named, order, Shop } from "../../../app/fixture.test-support.ts";
 import type { Command } from "../../../app/schema.ts";
 import { itemId, logIndex, orderNumber, position, term } from "../../../lib/units.ts";
@@ -14,6 +13,7 @@ import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import type { OrderFilter, Store } from "../../store/port.ts";
 import { prepareChangeQuery } from "../change-queries.ts";
+import { memoryDatabase } from "../databases.test-support.ts";
 import { indexWriter } from "../indexes/index-writer.ts";
 import { prepareOrderQueries } from "../order-queries.ts";
 import { revenueWriter } from "../revenue/revenue-writer.ts";
@@ -149,7 +149,7 @@ async function assertMatchesMemoryStore(
 
 /** Opens an in-memory database without worker threads. Its search index catches up only when the test calls `step`. */
 function openDatabase(t: TestContext) {
-  const database = new Database(":memory:").exec(allTablesSql);
+  const database = memoryDatabase(allTablesSql);
   database.exec("INSERT INTO market VALUES (1, '', 1, NULL)");
   t.after(() => database.close());
   const { byFilter, byNumber } = prepareOrderQueries(database);

@@ -18,12 +18,14 @@
  * SQLite's full-text index of words finds no substrings, and its index of trigrams costs too much for each order of a
  * sale.
  */
-import type Database from "better-sqlite3";
+
+import type { DatabaseSync } from "node:sqlite";
 import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import type { Metadata } from "../../../market/values/metadata.ts";
 import { hashOfText } from "../indexes/order-hashes.ts";
+import { prepare } from "../tables/statements.ts";
 
 /** Replaces line breaks and NUL characters with spaces. */
 const toSingleLine = (text: string): string => text.replace(/[\n\0]/g, " ");
@@ -73,8 +75,9 @@ export interface SearchIndexCoverage {
   readonly position: number;
 }
 
-export function searchIndexCoverageReader(database: Database.Database): () => SearchIndexCoverage {
-  const select = database.prepare(
+export function searchIndexCoverageReader(database: DatabaseSync): () => SearchIndexCoverage {
+  const select = prepare(
+    database,
     "SELECT ifnull((SELECT next FROM order_texts ORDER BY first DESC LIMIT 1), 0) AS nextOrder, " +
       "ifnull((SELECT position FROM search_mark), 0) AS position",
   );

@@ -5,7 +5,7 @@
  * The index can miss rows after a restart, after an older version has run, or after the database was copied from
  * another replica. The missing rows are then read from the database in small batches.
  */
-import Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../../app/schema.ts";
 import { assert } from "../../../lib/assert.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
@@ -16,6 +16,8 @@ import type { OrderRow } from "../../../market/tables/rows.ts";
 import { correctionsSince } from "../../../market/versions.ts";
 import { toReadFailure } from "../file/file-failure.ts";
 import { bulkInsert, type RowWriter } from "../tables/bulk-insert.ts";
+import { isSqliteError } from "../tables/sqlite-error.ts";
+import { fileOf, prepare } from "../tables/statements.ts";
 import { readRowsFrom, type StateBounds } from "../tables/tables.ts";
 import {
   customerHash,
@@ -55,9 +57,10 @@ export interface SearchWriter {
   readonly isBehind: boolean;
 }
 
-export function searchWriter(database: Database.Database): SearchWriter {
+export function searchWriter(database: DatabaseSync): SearchWriter {
   // Build the search index only from rules version `correctionsSince` on, because the files of earlier rules have none.
-  const stateToIndex = database.prepare<[], StateBounds>(
+  const stateToIndex = prepare<[], StateBounds>(
+    database,
     `SELECT next_order AS nextOrder, position FROM state, rules WHERE version >= ${correctionsSince}`,
   );
   const extent = searchIndexCoverageReader(database);
@@ -109,7 +112,7 @@ export function searchWriter(database: Database.Database): SearchWriter {
         if (state !== undefined) isCurrent = catchUp(state);
       } catch (error) {
         // Pass SQLite's own errors on unchanged, because they may mean that the disk is full.
-        throw error instanceof Database.SqliteError ? error : toReadFailure(database.name, error, false);
+        throw isSqliteError(error) ? error : toReadFailure(fileOf(database), error, false);
       }
     },
     get isBehind() {
@@ -118,10 +121,7 @@ export function searchWriter(database: Database.Database): SearchWriter {
   };
 }
 
-function searchBlockWriter(
-  database: Database.Database,
-  from: number,
-): RowWriter<OrderRow> & { next(): number } {
+function searchBlockWriter(database: DatabaseSync, from: number): RowWriter<OrderRow> & { next(): number } {
   const insert = database.prepare("INSERT INTO order_texts VALUES (?, ?, ?, ?)");
   let [first, next, items, texts] = [from, from, "", ""];
   function end(): void {
@@ -147,7 +147,7 @@ function searchBlockWriter(
 }
 
 /** Returns a function that adds journal rows to the search index, and advances its mark. */
-export function journalIndexer(database: Database.Database): (rows: readonly JournalRow[]) => void {
+export function journalIndexer(database: DatabaseSync): (rows: readonly JournalRow[]) => void {
   // Use REPLACE, because one journal row may mention the same customer several times.
   const customers = bulkInsert(database, "journal_customers", ["?", "?"], "REPLACE");
   const texts = bulkInsert(database, "event_texts", ["?", "?"]);

@@ -4,7 +4,7 @@
  * written as `NULL` in the SQL text instead of being bound. Each combination of null columns has its own prepared
  * statement; few are ever needed.
  */
-import type Database from "better-sqlite3";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
 
 export type SqlValue = string | number | Uint8Array | null;
 
@@ -22,18 +22,18 @@ const rowsPerStatement = 50;
  * containing one `?`. At most 31 columns are supported.
  */
 export function bulkInsert(
-  database: Database.Database,
+  database: DatabaseSync,
   table: string,
   columns: readonly string[],
   keyword: "INSERT" | "REPLACE" = "INSERT",
 ): RowWriter<readonly SqlValue[]> {
-  const insertOf = (rows: number, bound: number): Database.Statement => {
+  const insertOf = (rows: number, bound: number): StatementSync => {
     const row = columns.map((value, i) => ((bound >> i) & 1 ? value : value.replace("?", "NULL"))).join(",");
     return database.prepare(`${keyword} INTO ${table} VALUES ${Array(rows).fill(`(${row})`).join(",")}`);
   };
   const one = insertOf(1, -1);
   /** The prepared statements, keyed by the bit mask of their bound columns. */
-  const many = new Map<number, Database.Statement>();
+  const many = new Map<number, StatementSync>();
   const width = columns.length;
   /** The values of the rows that are not written yet. */
   const values: SqlValue[] = [];
@@ -49,7 +49,6 @@ export function bulkInsert(
     let kept = 0;
     for (let i = 0; i < length; i++) if ((bound >> (i % width)) & 1) values[kept++] = values[i] as SqlValue;
     values.length = kept;
-    // Spread the values: the SQLite driver reads separate arguments much faster than the elements of an array.
     insert.run(...values);
   };
   return {
@@ -65,7 +64,7 @@ export function bulkInsert(
       bound = 0;
     },
     end() {
-      for (let at = 0; at < length; at += width) one.run(values.slice(at, at + width));
+      for (let at = 0; at < length; at += width) one.run(...values.slice(at, at + width));
       length = 0;
       bound = 0;
     },

@@ -1,10 +1,11 @@
 /** Reads the three tables of the change feed by ranges of positions. */
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { present } from "../../../lib/assert.ts";
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import type { ChangeSources } from "../../../market/state/changes-page.ts";
 import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "./columns.ts";
 import { orderChangesLoader } from "./order-changes.ts";
+import { prepare, prepareColumn } from "./statements.ts";
 import { readRowsFrom } from "./tables.ts";
 
 /** The positions above `after`, up to and including `through`. */
@@ -13,8 +14,8 @@ export type PositionRange = readonly [after: number, through: number];
 /** A backward read holds this many rows of each table in memory. One row of the journal may change every item. */
 const rowsPerBackwardStep = 8;
 
-export function changeSourcesReader(database: Database.Database) {
-  const pluck = (sql: string) => database.prepare<number[], number>(sql).pluck();
+export function changeSourcesReader(database: DatabaseSync) {
+  const pluck = (sql: string) => prepareColumn<number[], number>(database, sql);
   const orderCount = pluck("SELECT next_order FROM state");
   const positionFrom = pluck("SELECT position FROM orders WHERE number >= +? ORDER BY number LIMIT 1");
   const stepBelow = (table: string, key: string) =>
@@ -23,7 +24,8 @@ export function changeSourcesReader(database: Database.Database) {
     );
   const orderStep = stepBelow("orders", "number");
   const otherSteps = [stepBelow("cancellations", "position"), stepBelow("journal", "position")];
-  const selectOrder = database.prepare<[number], OrderStateColumns>(
+  const selectOrder = prepare<[number], OrderStateColumns>(
+    database,
     `SELECT * FROM order_states ${joinOrderDetailsSql} WHERE number = +?`,
   );
   const withChanges = orderChangesLoader(database);

@@ -33,13 +33,9 @@ export function hashToBlob(hash: Hash128): Buffer {
   return blob;
 }
 
-export function hashFromBlob(blob: Buffer, at = 0): Hash128 {
-  return [
-    blob.readUInt32BE(at + 12),
-    blob.readUInt32BE(at + 8),
-    blob.readUInt32BE(at + 4),
-    blob.readUInt32BE(at),
-  ];
+export function hashFromBlob(blob: Uint8Array, at = 0): Hash128 {
+  const view = new DataView(blob.buffer, blob.byteOffset, blob.length);
+  return [view.getUint32(at + 12), view.getUint32(at + 8), view.getUint32(at + 4), view.getUint32(at)];
 }
 
 /**
@@ -109,7 +105,7 @@ export function cancellationFromColumns(row: CancellationColumns): CancellationR
 export interface JournalColumns {
   readonly position: number;
   readonly at: number;
-  readonly entries: string | Buffer;
+  readonly entries: string | Uint8Array;
 }
 
 export function journalFromColumns(row: JournalColumns): JournalRow {
@@ -121,12 +117,12 @@ export function journalFromColumns(row: JournalColumns): JournalRow {
 }
 
 export interface AnswerColumns {
-  readonly body: Buffer;
+  readonly body: Uint8Array;
   readonly tick: number;
   readonly position: number;
   readonly order_number: number | null;
   readonly cancelled_number: number | null;
-  readonly reply: string | Buffer | null;
+  readonly reply: string | Uint8Array | null;
 }
 
 export function answerFromColumns(id: StoredReplyId, row: AnswerColumns): StoredReply {
@@ -144,7 +140,7 @@ export function answerFromColumns(id: StoredReplyId, row: AnswerColumns): Stored
  * is the order's index in the batch. It is null for other requests.
  */
 export interface KeyAnswerColumns extends AnswerColumns {
-  readonly key: Buffer;
+  readonly key: Uint8Array;
   readonly place: number | null;
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
 import { type TestContext, test } from "node:test";
-import Database from "better-sqlite3";
 import * as fc from "fast-check";
 import { bytes, flag, list, optional, record, signed, string, varint } from "../../../lib/codec.ts";
 import {
@@ -13,24 +13,25 @@ import {
 import { type Table, type TableDescription, table } from "../../../market/tables/table.ts";
 import { hash } from "../../../market/values/field-codecs.ts";
 import { createTableSql, readTable, tableWriter } from "./described-tables.ts";
+import { isUnsafeIntegerError } from "./sqlite-error.ts";
+import { prepareArrays, prepareColumn } from "./statements.ts";
 
-function openWithTable(t: TestContext, described: Table): Database.Database {
-  const database = new Database(":memory:");
+function openWithTable(t: TestContext, described: Table): DatabaseSync {
+  const database = new DatabaseSync(":memory:");
   t.after(() => database.close());
-  return database.exec(createTableSql(described));
+  database.exec(createTableSql(described));
+  return database;
 }
 
-const readAllRows = (database: Database.Database, described: Table): unknown[] => [
+const readAllRows = (database: DatabaseSync, described: Table): unknown[] => [
   ...readTable(database, described),
 ];
 
-const describeColumns = (database: Database.Database, name: string): unknown[] =>
-  database
-    .prepare(
-      `SELECT concat_ws(' ', name, type, iif("notnull" OR pk, 'required', NULL)) FROM pragma_table_info(?)`,
-    )
-    .pluck()
-    .all(name);
+const describeColumns = (database: DatabaseSync, name: string): unknown[] =>
+  prepareColumn(
+    database,
+    `SELECT concat_ws(' ', name, type, iif("notnull" OR pk, 'required', NULL)) FROM pragma_table_info(?)`,
+  ).all(name);
 
 const notesTableWith = (
   row: TableDescription<unknown, undefined>["row"],
@@ -100,8 +101,9 @@ test("a nested record with no fields set is read back as an empty record, and no
 });
 
 test("reading a declared table throws if an integer column exceeds JavaScript's safe integers", (t) => {
-  const database = openWithTable(t, cellsTable).exec(`INSERT INTO cells VALUES (1, 'a', ${2n ** 60n})`);
-  assert.throws(() => readAllRows(database, cellsTable), /not an integer/);
+  const database = openWithTable(t, cellsTable);
+  database.exec(`INSERT INTO cells VALUES (1, 'a', ${2n ** 60n})`);
+  assert.throws(() => readAllRows(database, cellsTable), isUnsafeIntegerError);
 });
 
 for (const sample of sampleTables) {
@@ -122,8 +124,8 @@ test("a table declaration's `columns` option sets the names and the order of its
   const named = { ...cellsTable, columns: { amount: "value", y: "line", x: "column" } };
   const database = openWithTable(t, named);
   tableWriter(database, named).put([cell(1, "a", 2)]);
-  assert.deepEqual(database.prepare("SELECT * FROM cells").raw().all(), [[2, 1, "a"]]);
-  assert.deepEqual(database.prepare("SELECT amount, y, x FROM cells").raw().all(), [[2, 1, "a"]]);
+  assert.deepEqual(prepareArrays(database, "SELECT * FROM cells").all(), [[2, 1, "a"]]);
+  assert.deepEqual(prepareArrays(database, "SELECT amount, y, x FROM cells").all(), [[2, 1, "a"]]);
   assert.deepEqual(readAllRows(database, named), [cell(1, "a", 2)]);
 });
 
@@ -160,7 +162,7 @@ test("a field added in a later version is stored in a side table, leaving the ex
 test("a field that is stored in a separate table is deleted there when the field is unset or its main row is deleted", (t) => {
   const database = openWithTable(t, extendedNotesTable);
   const writer = tableWriter(database, extendedNotesTable);
-  const authored = (): unknown[] => database.prepare("SELECT note FROM note_authors").pluck().all();
+  const authored = (): unknown[] => prepareColumn(database, "SELECT note FROM note_authors").all();
   writer.put([1, 2, 3].map((id) => ({ id, text: "", author: "Ann" })));
   writer.put([{ id: 1, text: "" }]);
   assert.deepEqual(authored(), [2, 3]);

@@ -3,15 +3,15 @@
  * read.
  */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { assert, present } from "../../../lib/assert.ts";
 import type { AnyFields, Codec } from "../../../lib/codec.ts";
 import type { CountedRows } from "../../../market/state/state-codec.ts";
 import type { KeyPrefix } from "../../../market/tables/keyed-rows.ts";
 import { type KeyPart, keyOf, type Table } from "../../../market/tables/table.ts";
 import { bulkInsert, type RowWriter, type SqlValue } from "./bulk-insert.ts";
-import { cachedStatement } from "./cached-statement.ts";
 import { checkedInteger, hashFromBlob, hashToBlob } from "./columns.ts";
+import { cachedStatement, prepare, prepareArrays, prepareColumn } from "./statements.ts";
 
 interface Column {
   readonly name: string;
@@ -33,7 +33,7 @@ const columnFormats: Readonly<Record<NonNullable<Codec<unknown>["type"]> | "json
   integer: { sql: "INTEGER", write: identity, read: checkedInteger },
   text: { sql: "TEXT", write: identity, read: identity },
   boolean: { sql: "INTEGER", write: Number, read: (value: number) => value === 1 },
-  bytes: { sql: "BLOB", write: identity, read: (value: Buffer) => new Uint8Array(value) },
+  bytes: { sql: "BLOB", write: identity, read: (value: Uint8Array) => new Uint8Array(value) },
   hash: { sql: "BLOB", write: hashToBlob, read: hashFromBlob },
   json: { sql: "TEXT", write: JSON.stringify, read: JSON.parse },
 };
@@ -137,7 +137,7 @@ export interface TableWriter {
   clear(): void;
 }
 
-export function tableWriter(database: Database.Database, table: Table): TableWriter {
+export function tableWriter(database: DatabaseSync, table: Table): TableWriter {
   const { columns, later, key } = deriveLayout(table);
   const replace = (name: string, names: readonly string[]): RowWriter<readonly SqlValue[]> =>
     bulkInsert(
@@ -167,7 +167,7 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
   const deleteWhere = `DELETE FROM ${quoteIdentifier(table.name)} WHERE ${first}`;
   const removeByFirstParts = database.prepare(`${deleteWhere} IN (SELECT value FROM json_each(?))`);
   const removeByBothParts =
-    second === undefined ? undefined : database.prepare(`${deleteWhere} = +? AND ${second} = +?`);
+    second === undefined ? undefined : prepare<unknown[]>(database, `${deleteWhere} = +? AND ${second} = +?`);
   return {
     put(rows) {
       for (const other of others) other.absent = other.anyRow.get() === undefined ? undefined : [];
@@ -210,8 +210,8 @@ interface KeyRange {
 }
 
 /** Counts a table's rows, and reads them only when they are iterated. Do both in one transaction. */
-export function streamTable(database: Database.Database, table: Table): CountedRows {
-  const count = database.prepare(`SELECT count(*) FROM ${quoteIdentifier(table.name)}`).pluck();
+export function streamTable(database: DatabaseSync, table: Table): CountedRows {
+  const count = prepareColumn(database, `SELECT count(*) FROM ${quoteIdentifier(table.name)}`);
   return Object.assign(readTable(database, table), { length: Number(count.get()) });
 }
 
@@ -219,11 +219,7 @@ export function streamTable(database: Database.Database, table: Table): CountedR
  * Yields the rows of a declared table in ascending order of primary key: all of them, or the range that `part` selects.
  * Throws if a row is invalid.
  */
-export function* readTable<Row>(
-  database: Database.Database,
-  table: Table<Row>,
-  part?: KeyRange,
-): Iterable<Row> {
+export function* readTable<Row>(database: DatabaseSync, table: Table<Row>, part?: KeyRange): Iterable<Row> {
   const { columns, later: described, key } = deriveLayout(table);
   // Join only the side tables (which hold fields added in later versions) that have rows. In most markets nearly all
   // are empty, and joining them would take a third of the reading time.
@@ -247,11 +243,11 @@ export function* readTable<Row>(
   const keys = key.map(own).join();
   const found =
     part === undefined
-      ? database.prepare(`${select} ORDER BY ${keys}`).raw().iterate()
-      : database
-          .prepare(`${select} WHERE ${keys} > +? ORDER BY ${keys} LIMIT +?`)
-          .raw()
-          .all(part.after, part.limit);
+      ? prepareArrays(database, `${select} ORDER BY ${keys}`).iterate()
+      : prepareArrays(database, `${select} WHERE ${keys} > +? ORDER BY ${keys} LIMIT +?`).all(
+          part.after,
+          part.limit,
+        );
   const all = [...columns, ...later];
   for (const values of found as Iterable<readonly SqlValue[]>) {
     const row: Record<string, unknown> = {};

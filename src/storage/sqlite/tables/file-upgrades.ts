@@ -7,11 +7,11 @@
  * B-tree.
  */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { assert } from "../../../lib/assert.ts";
-import { selectValue } from "./cached-statement.ts";
 import { editSchema, keepIntegrityCheckComplete } from "./edit-schema.ts";
 import { fileFormats } from "./sql-schema.ts";
+import { selectValue } from "./statements.ts";
 
 /**
  * Redefines the view `order_items` to read from the orders themselves. It lists an item once per order, even if several
@@ -29,11 +29,11 @@ UPDATE sqlite_schema SET sql = replace(replace(sql, 'entries TEXT', 'entries ANY
   WHERE name IN ('journal', 'answers')`;
 
 /** Whether the database has this format, or a later one. */
-export const hasFormat = (database: Database.Database, format: keyof typeof fileFormats): boolean =>
+export const hasFormat = (database: DatabaseSync, format: keyof typeof fileFormats): boolean =>
   Number(selectValue(database, "PRAGMA user_version")) >= fileFormats[format];
 
 /** Upgrades the database, unless it has this format or a later one. Call it in a transaction. */
-export function upgradeFile(database: Database.Database, format: "orderRuns" | "keyRuns"): void {
+export function upgradeFile(database: DatabaseSync, format: "orderRuns" | "keyRuns"): void {
   if (hasFormat(database, format)) return;
   if (!hasFormat(database, "orderRuns")) {
     database.exec(orderItemsViewSql);
@@ -45,12 +45,12 @@ export function upgradeFile(database: Database.Database, format: "orderRuns" | "
     editSchema(database, () => database.exec(binaryColumnsSql));
   }
   keepIntegrityCheckComplete(database);
-  database.pragma(`user_version = ${fileFormats[format]}`);
+  database.exec(`PRAGMA user_version = ${fileFormats[format]}`);
 }
 
 /** Redeclares an index as a table, which replaces the view of the same name. */
 function freezeIndex(
-  database: Database.Database,
+  database: DatabaseSync,
   index: string,
   table: string,
   [column, type]: readonly [name: string, type: string],

@@ -1,11 +1,12 @@
 /** Reads an order's returns and events from the journal. */
 
+import type { DatabaseSync } from "node:sqlite";
 import { isDeepStrictEqual } from "node:util";
-import type Database from "better-sqlite3";
 import { orderEventsIn } from "../../../market/changes/event-changes.ts";
 import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { type JournalColumns, journalFromColumns } from "./columns.ts";
+import { prepare } from "./statements.ts";
 import { decodeOrder, type UndecodedOrder } from "./undecoded-order.ts";
 
 /** How many decoded erasures a selector keeps. Beyond that, it forgets them all. */
@@ -36,11 +37,13 @@ function erasureDecoder(): (row: JournalColumns) => readonly OrderEvent[] {
  * Returns a function that selects the journal rows with an order's returns and events. It decodes only the rows of
  * erasures, and throws if one of those is damaged.
  */
-export function orderChangesSelector(database: Database.Database): (state: OrderState) => UndecodedOrder {
-  const selectReturns = database.prepare(
+export function orderChangesSelector(database: DatabaseSync): (state: OrderState) => UndecodedOrder {
+  const selectReturns = prepare(
+    database,
     "SELECT journal.* FROM returns CROSS JOIN journal USING (position) WHERE number = +? ORDER BY returns.position",
   );
-  const selectEvents = database.prepare(
+  const selectEvents = prepare(
+    database,
     "SELECT journal.*, journal.position IN (SELECT position FROM erasures) AS is_erasure " +
       "FROM order_events JOIN journal USING (position) WHERE number = +? ORDER BY order_events.position",
   );
@@ -57,7 +60,7 @@ export function orderChangesSelector(database: Database.Database): (state: Order
 }
 
 /** Returns a function that adds an order's returns and events to its state. */
-export function orderChangesLoader(database: Database.Database): (state: OrderState) => OrderState {
+export function orderChangesLoader(database: DatabaseSync): (state: OrderState) => OrderState {
   const select = orderChangesSelector(database);
   return (state) => decodeOrder(select(state));
 }

@@ -3,7 +3,7 @@
  * error, which the caller reports as damage (see `reader-worker.ts`).
  */
 
-import type Database from "better-sqlite3";
+import type { DatabaseSync } from "node:sqlite";
 import { present } from "../../../lib/assert.ts";
 import { type Hash128, parseHash } from "../../../lib/hash128.ts";
 import {
@@ -21,7 +21,6 @@ import type { StoredReply } from "../../../market/state/reply.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import type { Counters } from "../../../market/values/counters.ts";
 import type { AppendOnlyRows, AppendOnlyTable } from "../../store/row-ranges.ts";
-import { cachedStatement, selectValue } from "./cached-statement.ts";
 import {
   type AnswerColumns,
   answerFromColumns,
@@ -39,6 +38,7 @@ import {
   orderStateFromColumns,
 } from "./columns.ts";
 import { orderChangesLoader } from "./order-changes.ts";
+import { cachedStatement, prepare, selectValue } from "./statements.ts";
 
 export interface StateColumns {
   readonly log_index: number;
@@ -59,7 +59,7 @@ interface RulesColumns {
   readonly earlier_keys_until: number;
 }
 
-export function readState(database: Database.Database): StateColumns | undefined {
+export function readState(database: DatabaseSync): StateColumns | undefined {
   type Row = Omit<StateColumns, "rules" | "time">;
   const state = cachedStatement(database, "SELECT * FROM state").get() as Row | undefined;
   const rules = cachedStatement(database, "SELECT version, earlier_keys_until FROM rules").get() as
@@ -73,20 +73,20 @@ export function readState(database: Database.Database): StateColumns | undefined
  * While the database is being copied from another replica, returns the sum of the hashes of the rows in its append-only
  * tables so far. Returns `undefined` if no copy is in progress.
  */
-export function readUnfinishedCopyHash(database: Database.Database): Hash128 | undefined {
+export function readUnfinishedCopyHash(database: DatabaseSync): Hash128 | undefined {
   const text = selectValue(database, "SELECT hash FROM copying") as string | undefined;
   return text === undefined ? undefined : parseStoredHash(text);
 }
 
 /** One more than the last order's number. */
-export function readNextOrderNumber(database: Database.Database): OrderNumber {
+export function readNextOrderNumber(database: DatabaseSync): OrderNumber {
   const last = selectValue(database, "SELECT max(number) FROM orders") as number | null;
   return orderNumber(last === null ? 0 : last + 1);
 }
 
 /** The position of the last row in an append-only table, or 0 if the table is empty. */
 export function readLastPosition(
-  database: Database.Database,
+  database: DatabaseSync,
   table: Exclude<AppendOnlyTable, "orders">,
 ): Position {
   const last = selectValue(database, `SELECT max(position) FROM ${table}`) as number | null;
@@ -113,8 +113,8 @@ export function countersFromColumns(row: StateColumns): Counters {
   };
 }
 
-export function* readSessionAnswers(database: Database.Database): Iterable<StoredReply> {
-  const statement = database.prepare("SELECT * FROM session_answers ORDER BY session, sequence");
+export function* readSessionAnswers(database: DatabaseSync): Iterable<StoredReply> {
+  const statement = prepare(database, "SELECT * FROM session_answers ORDER BY session, sequence");
   for (const value of statement.iterate()) {
     const row = value as AnswerColumns & { session: number; sequence: number };
     yield answerFromColumns(
@@ -152,7 +152,7 @@ const journalRowsPerRead = 8;
  * open. The result is still consistent if the table is append-only.
  */
 export function* readInRanges<Key extends string>(
-  database: Database.Database,
+  database: DatabaseSync,
   from: string,
   key: Key,
   [above, below]: readonly [above: number, below: number],
@@ -183,7 +183,7 @@ const rowConverters: { readonly [Table in AppendOnlyTable]: (columns: unknown) =
  * read. For the other tables, it is the log position after which to read (row-ranges.ts).
  */
 export function* readRowsFrom<Table extends AppendOnlyTable>(
-  database: Database.Database,
+  database: DatabaseSync,
   table: Table,
   cursor: number,
   { nextOrder, position: through } = boundsOfAllRows,
@@ -202,7 +202,7 @@ export function* readRowsFrom<Table extends AppendOnlyTable>(
 }
 
 /** Yields the journal rows after `position` that record the erasure of a customer. */
-export function* readErasuresAfter(database: Database.Database, position: number): Iterable<JournalRow> {
+export function* readErasuresAfter(database: DatabaseSync, position: number): Iterable<JournalRow> {
   const select = cachedStatement(
     database,
     "SELECT * FROM erasures JOIN journal USING (position) WHERE position > +?",
@@ -216,7 +216,7 @@ const answersJoinBatchesSql = "answers LEFT JOIN batches USING (position)";
  * Yields all orders that existed within the bounds `extent`, each in the state that it had at the log position
  * `extent.position`.
  */
-export function* allOrderStates(database: Database.Database, extent: StateBounds): Iterable<OrderState> {
+export function* allOrderStates(database: DatabaseSync, extent: StateBounds): Iterable<OrderState> {
   const withChanges = orderChangesLoader(database);
   for (const columns of readInRanges(database, `order_states ${joinOrderDetailsSql}`, "number", [
     -1,
