@@ -23,7 +23,7 @@ import { prepareQueries, type ReaderQueries } from "../../src/storage/sqlite/que
 import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
 import { scrub } from "../../src/storage/sqlite/scrub.ts";
 import { hashToBlob } from "../../src/storage/sqlite/tables/columns.ts";
-import { prepareColumn, selectValue } from "../../src/storage/sqlite/tables/statements.ts";
+import { prepareColumn } from "../../src/storage/sqlite/tables/statements.ts";
 import { decodeOrder } from "../../src/storage/sqlite/tables/undecoded-order.ts";
 import { entriesWriter, openSampleDatabase } from "../../src/storage/sqlite/write-entries.test-support.ts";
 import type { OrderFilter } from "../../src/storage/store/port.ts";
@@ -31,7 +31,7 @@ import { drawFlips, type Flip, flipBit } from "./bit-flips.ts";
 import { shortHistory } from "./short-history.ts";
 
 /** Rows in these tables would exclude other rows of the history. */
-const emptyTrees = ["copying", "staged_dry_runs"];
+const emptyTrees = ["copying"];
 
 /** After these flips the file looks like somebody else's, so the start leaves it to the operator. */
 const refusals = /belongs to replica|not a replica's database|has format -?\d+, but|uses rules version/;
@@ -201,16 +201,12 @@ test("no flip escapes that SQLite or a row's encoding would overlook", (t) => {
     { tree: "(free list)", offset: firstFreeLeaf, bit: 7 },
     { tree: "orders", offset: bytes.indexOf("buysingle") + 4, bit: 1 },
     { tree: "journal", offset: bytes.indexOf('order":0,"digest"') + 2, bit: 2 },
-    { tree: "webhook_progress", offset: bytes.lastIndexOf("isHeldUp"), bit: 1 },
+    { tree: "webhooks", offset: bytes.lastIndexOf("isHeldUp"), bit: 1 },
   ]);
 });
 
-test("a scrub checks the free list of a file whose last declaration is a view, as older releases left it", (t) => {
+test("a scrub checks the free list, which SQLite skips if a view comes first among its tables", (t) => {
   const file = createDatabase(t);
-  const database = openSampleDatabase(file);
-  const view = selectValue(database, "SELECT sql FROM sqlite_schema WHERE name = 'order_items'");
-  database.exec(`DROP VIEW order_items; ${String(view)}`);
-  database.close();
   // The header counts the free pages.
   flipBit(file, { tree: "(header)", offset: 39, bit: 2 });
   assert.equal(
@@ -233,7 +229,7 @@ test("a scrub finds a lowered mark of the search index, which would list a custo
 test("a scrub finds a mark under a wrong key, which would fail a later write", (t) => {
   const file = createDatabase(t);
   const database = openSampleDatabase(file);
-  database.exec("PRAGMA ignore_check_constraints = ON; UPDATE cash_mark SET one = 0");
+  database.exec("PRAGMA ignore_check_constraints = ON; UPDATE revenue_mark SET one = 0");
   database.close();
   assert.equal(
     useFile(file, () => {}),

@@ -8,7 +8,6 @@ import { indexWriter } from "../../src/storage/sqlite/indexes/index-writer.ts";
 import { revenueWriter } from "../../src/storage/sqlite/revenue/revenue-writer.ts";
 import { scrub } from "../../src/storage/sqlite/scrub.ts";
 import { createTableSql } from "../../src/storage/sqlite/tables/described-tables.ts";
-import { editSchema } from "../../src/storage/sqlite/tables/edit-schema.ts";
 import { prepare, prepareColumn, transactional } from "../../src/storage/sqlite/tables/statements.ts";
 import { copyWriter } from "../../src/storage/sqlite/write-copy.ts";
 import { createMemoryDatabase, entriesWriter } from "../../src/storage/sqlite/write-entries.test-support.ts";
@@ -16,28 +15,23 @@ import { shortHistory } from "./short-history.ts";
 
 /** The damage that a scrub need not find, by the reason. */
 const exemptions = {
-  "only older programs read it": /^(returns|refunds)\.(at|lines|restocked)$/,
   "a copy verifies it": /^copying\./,
   "only a start reads it, and verifies it": /^(market\.(cluster|replica)|state_seal\.rows_hash)$/,
-  "differing marks discard the sums": /^(sales|cash|tax_sums)_mark\./,
-  "older programs leave it out": /^(state_seal|journal_keys|\w+_checksums)\.deleted$/,
+  "the next transaction writes it again": /^state_seal\.deleted$/,
+  "the sums are discarded without it": /^revenue_mark\.deleted$/,
   "a higher level of the oldest run only delays its merge": /^change_runs\.level$/,
   "nothing reads it": /^item_sales\.id$/,
 };
 
-/** Queries ignore a row of zeros, and find other spellings of a name through `customer_spellings`. */
+/** Queries ignore a row of zeros. */
 const relevantRows: Readonly<Record<string, string>> = {
   cash_totals: "sums <> zeroblob(length(sums))",
-  customer_orders: "customer = 'Ann'",
 };
 
 const history = shortHistory();
 const original = createMemoryDatabase();
 const write = entriesWriter(original);
-const images = history.before.map((group) => {
-  write(group);
-  return original.serialize();
-});
+history.before.forEach(write);
 transactional(original, revenueWriter(original, { stored: 1, step: 1e6 }).step)();
 const image = original.serialize();
 
@@ -47,8 +41,8 @@ function openImage(bytes: Uint8Array): DatabaseSync {
   return database;
 }
 
-function problemsAfter(damage: (database: DatabaseSync) => unknown, from = image): string {
-  const database = openImage(from);
+function problemsAfter(damage: (database: DatabaseSync) => unknown): string {
+  const database = openImage(image);
   damage(database);
   const { problems } = scrub(database);
   database.close();
@@ -73,7 +67,7 @@ const tables = prepareColumn<[], string>(
 ).all();
 
 // The tables that features describe share one reader and one hash, and bit-flips.test.ts tries each of them.
-for (const table of tables.filter((name) => name === "items" || !describedSql.includes(`EXISTS "${name}"`)))
+for (const table of tables.filter((name) => name === "items" || !describedSql.includes(`TABLE "${name}"`)))
   test(`a scrub finds a deleted or altered row in ${table}`, () => {
     const columns = prepare(original, `PRAGMA table_info(${table})`).all() as { name: string; pk: number }[];
     const key = columns.filter(({ pk }) => pk > 0).map(({ name }) => name);
@@ -96,22 +90,22 @@ for (const table of tables.filter((name) => name === "items" || !describedSql.in
             ] as const,
         ),
     ];
-    // A later transaction erases Ann.
-    const from = table === "customer_orders" ? images[0] : image;
     const missed = damages
       .filter(([name]) => !Object.values(exemptions).some((pattern) => pattern.test(`${table}.${name}`)))
-      .filter(([, sql]) => problemsAfter((database) => database.exec(sql), from) === "");
+      .filter(([, sql]) => problemsAfter((database) => database.exec(sql)) === "");
     assert.deepEqual(
       missed.map(([name]) => name),
       [],
     );
   });
 
-test("a scrub finds an altered trigger, and ignores an operator's own index", () => {
-  const sql =
-    "UPDATE sqlite_schema SET sql = replace(sql, 'id = old', 'id < old') WHERE name = 'order_block_deleted'";
-  const alter = (database: DatabaseSync) => editSchema(database, () => database.exec(sql));
-  assert.match(problemsAfter(alter), /declaration of order_block_deleted/);
+test("a scrub finds an altered constraint, and ignores an operator's own index", () => {
+  const alter = (database: DatabaseSync): void => {
+    database.enableDefensive(false);
+    database.exec(`PRAGMA writable_schema = ON;
+      UPDATE sqlite_schema SET sql = replace(sql, 'one = 1', 'one < 1') WHERE name = 'copying'`);
+  };
+  assert.match(problemsAfter(alter), /declaration of copying/);
   assert.equal(
     problemsAfter((database) => database.exec("CREATE INDEX mine ON orders (at)")),
     "",

@@ -70,7 +70,6 @@ function checkOut(shop: ShopLog, customer: string): void {
   shop.time += 30 * hourMs;
 }
 
-/** The rows of a file's first transaction go into the legacy indexes. */
 function openUnderOldRules(shop: ShopLog): void {
   const items = ["Wine", "Oil", "Ticket"].map((name) => ({ name, priceMinor: 900, quantity: 500 }));
   const definition = {

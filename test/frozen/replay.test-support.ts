@@ -13,7 +13,6 @@ import { encodeState } from "../../src/market/state/state-codec.ts";
 import { StoredRowCache } from "../../src/market/state/stored-rows.ts";
 import { openDatabase } from "../../src/storage/sqlite/databases.test-support.ts";
 import { openSqliteStore } from "../../src/storage/sqlite/open-sqlite-store.ts";
-import { hasFormat } from "../../src/storage/sqlite/tables/file-upgrades.ts";
 import { prepare, prepareColumn } from "../../src/storage/sqlite/tables/statements.ts";
 
 export interface ReplaySummary {
@@ -27,10 +26,7 @@ export interface ReplaySummary {
  * Tables whose rows are not compared, because they depend on how log entries were grouped into database transactions,
  * or on how far the index of changes has got in the background.
  */
-const uncomparedTablesPattern =
-  /^((order|answer|journal)_(runs|blocks|checksums)|change_\w+|item_orders|state_seal)$/;
-/** The same holds for these tables once the file has runs of keys: they end with the transaction before its upgrade. */
-const legacyKeyTablesPattern = /^(answer|journal)_keys$/;
+const uncomparedTablesPattern = /^((order|answer|journal)_(runs|blocks)|change_\w+|state_seal)$/;
 
 const digest = (parts: Iterable<Uint8Array | string>): string => {
   const hash = createHash("sha256");
@@ -45,13 +41,14 @@ const digest = (parts: Iterable<Uint8Array | string>): string => {
 function canonicalJsonReplacer(_: string, value: unknown): unknown {
   if (typeof value === "string" && /^[[{]["{]/.test(value))
     return canonicalJsonReplacer("", JSON.parse(value));
+  if (value instanceof Uint8Array) return canonicalJsonReplacer("", Buffer.from(value).toJSON());
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 /**
- * Hashes each table of a database file. The hash also covers the order and types of the columns, on which older
- * versions of Bazaar rely.
+ * Hashes each table of a database file. The hash also covers the order and types of the columns, which only a new
+ * file format may change.
  */
 function tableDigests(file: string): Record<string, string> {
   const database = openDatabase(file, { readOnly: true });
@@ -64,9 +61,7 @@ function tableDigests(file: string): Record<string, string> {
       prepare(database, `PRAGMA table_info(${name})`).all(),
       prepare(database, `PRAGMA table_list(${name})`).all(),
     ];
-    const isUncompared =
-      uncomparedTablesPattern.test(name) ||
-      (legacyKeyTablesPattern.test(name) && hasFormat(database, "keyRuns"));
+    const isUncompared = uncomparedTablesPattern.test(name);
     // The order was recorded without the index by position, which SQLite would now prefer.
     const order = name === "order_events" ? "ORDER BY number, position" : "";
     const rows = isUncompared ? [] : database.prepare(`SELECT * FROM ${name} ${order}`).all();
@@ -108,6 +103,7 @@ export async function replay(entries: readonly Uint8Array[]): Promise<ReplaySumm
       changes.push(page.rows);
       after = page.next;
     }
+    assert.deepEqual((await store.digest()).problems, []);
     await opened.disposeAsync();
     const encodings = { replies: digest(replies), states: digest(states), changes: digest(changes) };
     return { stateHashes, digests: { ...encodings, ...tableDigests(join(directory, "orders.sqlite")) } };
@@ -116,8 +112,23 @@ export async function replay(entries: readonly Uint8Array[]): Promise<ReplaySumm
   }
 }
 
-/** New files lack three tables of the recordings. The releases that know them create them when they open a file. */
+/** The tables that the file formats up to 6 had, and that format 7 lacks or has with other columns. */
+const relaidTables = new Set(
+  `state rules clock sessions orders order_details answers batches journal returns return_details refunds
+  item_orders customer_orders reference_orders answer_keys journal_keys
+  order_blocks answer_blocks journal_blocks change_blocks order_checksums answer_checksums journal_checksums change_checksums
+  sales_mark cash_mark tax_mark tax_totals tax_sums_mark
+  items skus held item_terms item_links item_places item_write_offs item_committed item_sell_volumes
+  holds hold_sourcing hold_revisions hold_marks webhooks webhook_rotations webhook_options webhook_progress
+  sales presales sale_limits sale_pacings sale_wave_counts sale_barriers
+  item_defaults item_defaults_bundles item_defaults_sales staged_parts staged_dry_runs access access_privacy
+  waiting_list waiting_list_ranks`.split(/\s+/),
+);
+
+/** Leaves out the tables whose layout has changed since the recording. The replay's scrub verifies their rows. */
 export function withoutRemovedTables(recorded: Readonly<Record<string, string>>): Record<string, string> {
-  const { "table tax_mark": _, "table tax_totals": __, "table return_details": ___, ...digests } = recorded;
-  return digests;
+  const isOlder = "table item_orders" in recorded;
+  return Object.fromEntries(
+    Object.entries(recorded).filter(([name]) => !(isOlder && relaidTables.has(name.replace("table ", "")))),
+  );
 }

@@ -47,7 +47,7 @@ test("a single-replica market can be recovered when its log is compacted and its
     async (subtest) => {
       const log = present((await listReplicaLogs(data))[0], "the log");
       const toggleDamage = () =>
-        executeSql(storeFile(log.directory), "UPDATE answer_checksums SET checksum = ~checksum");
+        executeSql(storeFile(log.directory), "UPDATE answer_blocks SET checksum = ~checksum");
       const output = new FullCopyWriter(new MemoryObjects());
       t.after(() => output.discard());
       toggleDamage();

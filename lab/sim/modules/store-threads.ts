@@ -168,7 +168,8 @@ function writerCalls(file: StoreFile, { identity, create }: WriterOptions): Mayb
       const decoded = buildTableFields(schema, ({ name, row }) =>
         (tables[name] ?? []).flatMap((range) => [...decodeRange(range, row.read)]),
       );
-      return copyStep((begun) => begun.install(index, term, { ...state, ...decoded }));
+      const definition = present(state.definition, "a copied market's definition");
+      return copyStep((begun) => begun.install(index, term, { ...state, definition, ...decoded }));
     },
   };
 }

@@ -4,7 +4,7 @@
  */
 
 import { lstat, readdir, stat } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { measureBytesOnDisk } from "../../processes/supervisor/data-directory/disk-usage.ts";
@@ -13,7 +13,7 @@ import {
   isRestoredName,
   outerDataDirectory,
 } from "../../processes/supervisor/data-directory/successor.ts";
-import { readRefillNote } from "../../storage/sqlite/file/damage.ts";
+import { newStoreFile, readRefillNote } from "../../storage/sqlite/file/damage.ts";
 import { formatByteSize } from "../output/status-text.ts";
 
 /** Why a copy may still be needed. No command is printed for such a copy. */
@@ -69,6 +69,8 @@ export async function listSetAsideData(data: string): Promise<readonly SetAsideD
       .map((name) => join(folder, name));
     for (const files of Map.groupBy(paths, (path) => path.replace(/-(wal|shm)$/, "")).values())
       await add(files, readRefillNote(folder) && "rebuilding");
+    if ((await namesIn(folder)).includes(basename(newStoreFile(folder))))
+      await add([newStoreFile(folder)], "rebuilding");
   }
   for await (const directory of withRestoredDirectories(outer)) {
     if (directory === current) continue;

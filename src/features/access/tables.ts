@@ -87,7 +87,6 @@ export const accessTable = table({
   since: accessSince,
   code: 12,
   row: accessRow,
-  later: { hideSalesFigures: ["access_privacy", "access", "hide_sales_figures"] },
   key: ["id"],
 });
 

@@ -264,20 +264,12 @@ export const holdsTable = table({
   row: holdRow,
   key: ["position"],
   columns: {
-    ...{ position: "position", hold: "hold", shape: "shape", lines: "lines", total_minor: "totalMinor" },
-    ...{ reference: "reference", customer: "customer", at: "at", tick: "tick", expires: "expires" },
-    ...{ extended_at: "extended.at", extended_tick: "extended.tick", ended: "end.how" },
-    ...{
-      ended_position: "end.position",
-      ended_at: "end.at",
-      ended_tick: "end.tick",
-      order_number: "end.order",
-    },
-  },
-  later: {
-    sourcing: ["hold_sourcing", "position", "sourcing"],
-    revision: ["hold_revisions", "position", "revision"],
-    marks: ["hold_marks", "position", "marks"],
+    extended_at: "extended.at",
+    ended: "end.how",
+    ended_position: "end.position",
+    ended_at: "end.at",
+    ended_tick: "end.tick",
+    order_number: "end.order",
   },
   isPersonal: true,
   // Active holds come first, in creation order. Ended holds follow in the order in which they ended, with ties broken

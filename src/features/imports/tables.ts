@@ -85,7 +85,6 @@ export const stagedPartsTable = table({
   code: 7,
   row: partRow,
   key: ["position"],
-  later: { isDryRun: ["staged_dry_runs", "part", "is_dry_run"] },
   index: (parts) => new ImportIndex(parts),
   weight: ({ rows }) => 1 + rows.length / bytesPerRow,
   problem(rows, counters) {

@@ -27,10 +27,6 @@ const defaultsTable = table({
   since: integritySince,
   code: 210,
   row: record("the defaults for new items", { id: integer(1, 1, "the row's id"), ...fields }),
-  later: {
-    coversBundles: ["item_defaults_bundles", "defaults", "covers_bundles"],
-    saleUnitsPerBuyer: ["item_defaults_sales", "defaults", "units_per_buyer"],
-  },
   key: ["id"],
 });
 

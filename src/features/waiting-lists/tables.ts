@@ -173,7 +173,6 @@ export const waitingListTable = table({
   code: 110,
   row: entryRow,
   key: ["position"],
-  later: { rank: ["waiting_list_ranks", "position", "rank"] },
   isPersonal: true,
   index: (rows) => new EntryIndex(rows),
 });

@@ -224,13 +224,6 @@ export const salesTable = table({
   code: 100,
   row: saleRow,
   key: ["id"],
-  later: {
-    issued: ["presales", "sale", "issued"],
-    unitsPerBuyer: ["sale_limits", "sale", "units_per_buyer"],
-    pacing: ["sale_pacings", "sale", "pacing"],
-    waveCounts: ["sale_wave_counts", "sale", "counts"],
-    barriers: ["sale_barriers", "sale", "barriers"],
-  },
   index: (rows) => new SaleIndex(rows),
   weight: ({ items, waves, barriers = [] }) => 1 + (items.length + waves.length + barriers.length) / 10,
   restored: (sale, { rules, ticks }): SaleRow => ({

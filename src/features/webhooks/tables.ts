@@ -103,25 +103,12 @@ export const webhooksTable = table({
   row: webhookRow,
   key: ["id"],
   columns: {
-    ...{
-      id: "id",
-      url: "url",
-      at: "at",
-      delivered: "delivered",
-      frontend: "claim.frontend",
-      claimed_until: "claim.until",
-    },
-    ...{
-      error: "failure.error",
-      failing_tick: "failure.tick",
-      failing_at: "failure.at",
-      failed: "failure.isFinal",
-    },
-  },
-  later: {
-    rotation: ["webhook_rotations", "webhook", "rotation"],
-    options: ["webhook_options", "webhook", "options"],
-    progress: ["webhook_progress", "webhook", "progress"],
+    frontend: "claim.frontend",
+    claimed_until: "claim.until",
+    error: "failure.error",
+    failing_tick: "failure.tick",
+    failing_at: "failure.at",
+    failed: "failure.isFinal",
   },
   problem(rows, { position }, rules) {
     if (rows.length > webhookRules.of({ rules }).webhooksMax)

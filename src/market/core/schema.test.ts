@@ -39,7 +39,7 @@ const noteAdded = makeChange("note-added", 50);
 const gauge = { help: "", of: () => 0 };
 const notes = makeFeature("notes", {
   rules: defineRuleSet({ notesMax: 1 }, { 3: { notesMax: 2 } }),
-  tables: [{ ...valuesTable, since: 2, later: { column: ["note_columns", "line", "column"] } }],
+  tables: [{ ...valuesTable, since: 2 }],
   commands: [
     makeCommand("note", 50, { replies: [notedReply], refusals: [tooLongRefusal], changes: [noteAdded] }),
   ],
@@ -153,11 +153,6 @@ const conflicts: readonly (readonly [what: string, parts: Partial<Feature>, mess
     "a table named like a part of the state",
     { tables: [{ ...cellsTable, name: "counters" }] },
     /counters is taken/,
-  ],
-  [
-    "the SQL table of a later field",
-    { tables: [{ ...cellsTable, later: { value: ["note_columns", "line", "value"] } }] },
-    /table note_columns is taken/,
   ],
   ["a rule's name", { rules: defineRuleSet({ notesMax: 5 }) }, /notesMax is taken/],
   ["a rule named `version`", { rules: defineRuleSet({ version: 5 }) }, /version is taken/],

@@ -203,10 +203,7 @@ function assertUniqueNamesAndCodes(
   const namesByKind: Readonly<Record<string, readonly (string | number)[]>> = {
     feature: features.map(({ name }) => name),
     "table code": [...reservedTableCodes, ...tables.flatMap(({ code }) => code ?? [])],
-    table: [
-      ...stateFields,
-      ...tables.flatMap(({ name, later = {} }) => [name, ...Object.values(later).map(([own]) => own)]),
-    ],
+    table: [...stateFields, ...tables.map(({ name }) => name)],
     rule: ["version", ...ruleSets.flatMap(({ first }) => Object.keys(first))],
     subcommand: features.flatMap(({ subcommands = {} }) => Object.keys(subcommands)),
     setting: features.flatMap(({ settings = {} }) => Object.keys(settings)),

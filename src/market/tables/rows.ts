@@ -91,16 +91,6 @@ export const itemsTable = table({
       sellVolume: optional(4, varint()),
     },
   ),
-  later: {
-    sku: ["skus", "item", "sku"],
-    held: ["held", "item", "units"],
-    terms: ["item_terms", "item", "terms"],
-    links: ["item_links", "item", "links"],
-    places: ["item_places", "item", "places"],
-    writtenOff: ["item_write_offs", "item", "units"],
-    committed: ["item_committed", "item", "units"],
-    sellVolume: ["item_sell_volumes", "item", "units"],
-  },
 });
 export type ItemRow = RowOf<typeof itemsTable>;
 
@@ -313,7 +303,6 @@ export const sessionsTable = table({
     }),
     openSequencesProblem,
   ),
-  columns: { session: "session", below: "below", open: "open", tick: "tick" },
   problem(rows, counters, { sessionsMax }) {
     if (rows.length > sessionsMax) return `the state has ${rows.length} sessions, which exceeds the limit`;
     const isPossible = rows.every(

@@ -40,19 +40,17 @@ export interface TableDescription<Row, Index> {
    */
   readonly code: number | undefined;
   /**
-   * The codec of a row, which must be a `record`. Each field is an SQL column, and so is each field of a nested record.
-   * Lists, and nested records without a required field, are stored as JSON.
+   * The codec of a row, which must be a `record`. Each field is an SQL column, and so is each field of a required nested
+   * record. Lists, optional records, and records without a required field are stored as JSON.
    */
   readonly row: Codec<Row>;
   /** The names of the one or two fields that identify a row. Their values must be numbers or strings. */
   readonly key: readonly [string, string?];
-  /** Maps each SQL column's name to its field, in column order. The default is the fields' names in snake case. */
-  readonly columns?: Readonly<Record<string, string>>;
   /**
-   * Optional fields that were added to the row after the table was released. Each is stored in a separate SQL table,
-   * whose two columns are the row's key and the field's value.
+   * Maps the names of SQL columns to their fields, where the field's name in snake case does not serve. Naming a field of
+   * an optional record, such as `end.at`, gives each field of that record a column.
    */
-  readonly later?: Readonly<Record<string, readonly [table: string, keyColumn: string, column: string]>>;
+  readonly columns?: Readonly<Record<string, string>>;
   /**
    * Whether erasing a customer removes `customer` and `reference` from this table's rows. If set, the table's key must
    * be `position`.

@@ -4,6 +4,7 @@
  */
 
 import { randomBytes } from "node:crypto";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { latestRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
@@ -252,6 +253,7 @@ async function openStore(
     dir: directory,
     identity: { cluster: config.cluster, replica: config.id },
     create: false,
+    rebuildLock: join(directory, "..", "rebuild-lock"),
     ...(isOnlyCopy(config) && {
       canRefill: async () =>
         (await (await importLostDatabaseModule()).readLastCompactedIndex(directory)) === 0,
@@ -508,7 +510,7 @@ function formatDigest(digest: Digest): StateDigest {
 
 /** Creates the scrubber of this replica's database. */
 function createScrubber({ host, store, isUnverified, market, recovery }: ReplicaContext): Scrubber {
-  // The start has verified neither a rebuilt database nor one that an older release wrote.
+  // The start has verified neither a rebuilt database nor one without a seal.
   const isUrgent = recovery !== undefined || isUnverified;
   return new Scrubber(
     {

@@ -16,7 +16,6 @@ import {
   readLastCompactedIndex,
 } from "../../storage/backup/lost-database.ts";
 import { StoreDamage, storeFile } from "../../storage/sqlite/file/damage.ts";
-import type { Digest } from "../../storage/store/port.ts";
 
 /** With these options, each database is also opened as its replica would. The caller must lock the data directory. */
 interface OpenOptions {
@@ -60,23 +59,17 @@ async function detectDamageOnOpen(
     // If the log is lost, even a damaged database is the best that the replica has.
     if (!(await hasLog({ directory, identity }))) return undefined;
   }
-  const { openSqliteStore } = await import("../../storage/sqlite/open-sqlite-store.ts");
+  const { checkStore } = await import("../../storage/sqlite/check-store.ts");
   try {
-    const { store } = await openSqliteStore({
-      dir: directory,
-      identity,
-      create: false,
-      // This is only a check, so a damaged database must stay in place.
-      canRefill: () => Promise.resolve(false),
-      onFatal: ({ message }) => warn(message),
-      onFull: (full) => full && warn(`The disk of ${directory} is full: waiting for space.`),
-    });
-    let digest: Digest | undefined;
-    try {
-      if (scrubs) digest = await store.digest();
-    } finally {
-      await store.close();
-    }
+    const digest = await checkStore(
+      {
+        dir: directory,
+        identity,
+        onFatal: ({ message }) => warn(message),
+        onFull: (full) => full && warn(`The disk of ${directory} is full: waiting for space.`),
+      },
+      scrubs,
+    );
     const problem = digest?.problems[0];
     if (problem === undefined) return undefined;
     const cause = `The check of the database in ${directory} found damage: ${problem}`;

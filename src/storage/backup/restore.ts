@@ -59,7 +59,7 @@ export async function fillStore(
   restoration: Restoration | undefined,
   store: Pick<Store, "beginCopy">,
 ): Promise<MarketState> {
-  const copy = await store.beginCopy(original.counters.rules);
+  const copy = await store.beginCopy();
   for await (const { kind, bytes } of readChunks(file)) {
     if (kind !== "state" && kind !== "description" && kind !== "end") await copy.add(kind, bytes);
   }

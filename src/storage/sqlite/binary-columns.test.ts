@@ -7,12 +7,9 @@ import { logIndex, term } from "../../lib/units.ts";
 import { counters } from "../../market/state/market.ts";
 import { allocationsSince } from "../../market/versions.ts";
 import { copyWholeSnapshot } from "../store/copying.test-support.ts";
-import { memoryDatabase, openDatabase } from "./databases.test-support.ts";
+import { openDatabase } from "./databases.test-support.ts";
 import { Scratch } from "./scratch.test-support.ts";
-import { hasFormat, upgradeFile } from "./tables/file-upgrades.ts";
-import { allTablesSql } from "./tables/sql-schema.ts";
-import { hasResultCode } from "./tables/sqlite-error.ts";
-import { selectValue, transactional } from "./tables/statements.ts";
+import { selectValue } from "./tables/statements.ts";
 
 async function openStore(t: TestContext) {
   const scratch = new Scratch();
@@ -30,7 +27,7 @@ async function openStore(t: TestContext) {
   return { store: await scratch.open(), file: scratch.file, countBlobs };
 }
 
-test("holds are stored as JSON until older programs refuse the market, and both forms are read, erased and copied", async (t) => {
+test("holds are stored in binary under any rules, and are read, erased and copied", async (t) => {
   const [{ store, file, countBlobs }, copy] = await Promise.all([openStore(t), openStore(t)]);
   const shop = new Shop();
   const write = (...commands: readonly Command[]): Promise<void> => {
@@ -56,15 +53,15 @@ test("holds are stored as JSON until older programs refuse the market, and both 
       { kind: "release-hold", id: idempotencyKeyId(n + 1), hold: [n, 0, 0, 1] },
     ]);
   await write({ kind: "found", rules: allocationsSince - 1, definition: goods }, ...releasedHolds(1_000));
-  assert.deepEqual(countBlobs(), [0, 0]);
-  await write({ kind: "adopt-rules", version: allocationsSince }, ...releasedHolds(2_000));
   assert.deepEqual(countBlobs(), [200, 200]);
+  await write({ kind: "adopt-rules", version: allocationsSince }, ...releasedHolds(2_000));
+  assert.deepEqual(countBlobs(), [400, 400]);
   const changes = shop.journal.map(({ position }) => position);
   assert.deepEqual(await store.journalRows(changes), shop.journal);
   await write({ kind: "forget-customer", customer: "Ann Example", orders: [], changes });
 
   const snapshot = await store.openSnapshot();
-  await copyWholeSnapshot(snapshot, await copy.store.beginCopy(allocationsSince));
+  await copyWholeSnapshot(snapshot, await copy.store.beginCopy());
   await snapshot.close();
   assert.deepEqual(copy.countBlobs(), [400, 400]);
   assert.deepEqual((await copy.store.digest()).computed, counters(shop.market).hash);
@@ -72,26 +69,5 @@ test("holds are stored as JSON until older programs refuse the market, and both 
   assert.deepEqual(
     ["Ann Example", "Bob Example"].map((name) => readFileSync(file).includes(name)),
     [false, true],
-  );
-});
-
-test("a transaction that fails, as on a full disk, leaves the columns to be redeclared by the next", (t) => {
-  const database = memoryDatabase(allTablesSql);
-  t.after(() => database.close());
-  const insert = database.prepare("INSERT INTO journal VALUES (1, 1, zeroblob(?))");
-  const write = transactional(database, (bytes: number) => {
-    upgradeFile(database, "keyRuns");
-    insert.run(bytes);
-  });
-  database.exec("PRAGMA max_page_count = 1000");
-  assert.throws(
-    () => write(10_000_000),
-    (error) => hasResultCode(error, "FULL"),
-  );
-  assert.equal(hasFormat(database, "keyRuns"), false);
-  write(1);
-  assert.match(
-    String(selectValue(database, "SELECT sql FROM sqlite_schema WHERE name = 'journal'")),
-    /entries ANY/,
   );
 });

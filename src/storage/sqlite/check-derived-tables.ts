@@ -17,7 +17,7 @@ interface DerivedTable {
   readonly name: string;
   /** The columns that queries read, apart from `position`. */
   readonly columns: readonly string[];
-  readonly tolerates?: "missing rows" | "surplus rows";
+  readonly toleratesSurplus?: true;
 }
 
 const derivedTables: readonly DerivedTable[] = [
@@ -26,11 +26,9 @@ const derivedTables: readonly DerivedTable[] = [
   { name: "payment_events", columns: ["number", "digest"] },
   { name: "returns", columns: ["number"] },
   { name: "refunds", columns: ["refund_minor"] },
-  // The file does not record since when this legacy index was maintained.
-  { name: "journal_keys", columns: ["word"], tolerates: "missing rows" },
   // Erasures blank and delete rows of the search index, so these cannot be counted.
-  { name: "event_texts", columns: ["text"], tolerates: "surplus rows" },
-  { name: "journal_customers", columns: ["hash"], tolerates: "surplus rows" },
+  { name: "event_texts", columns: ["text"], toleratesSurplus: true },
+  { name: "journal_customers", columns: ["hash"], toleratesSurplus: true },
 ];
 
 export const checkDerivedTables: Check = (database, bounds, pace) => {
@@ -74,7 +72,7 @@ interface TableComparer {
 function tableComparer(
   database: DatabaseSync,
   model: DatabaseSync,
-  { name, columns, tolerates }: DerivedTable,
+  { name, columns, toleratesSurplus }: DerivedTable,
 ): TableComparer {
   const compared = ["position", ...columns];
   const expected = prepareArrays<[], SQLInputValue[]>(model, `SELECT ${compared.join()} FROM ${name}`);
@@ -91,11 +89,11 @@ function tableComparer(
     findMissing() {
       for (const row of expected.all())
         if (stored.get(...row) !== undefined) foundCount++;
-        else if (tolerates !== "missing rows") return `${name} lacks the change at position ${row[0]}`;
+        else return `${name} lacks the change at position ${row[0]}`;
       return undefined;
     },
     findSurplus: (position) =>
-      tolerates === "surplus rows" || count.get(position) === foundCount
+      toleratesSurplus || count.get(position) === foundCount
         ? undefined
         : `${name} has a row that is not in the journal`,
   };

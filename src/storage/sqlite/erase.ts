@@ -19,19 +19,17 @@ import { searchEraser } from "./search/search-eraser.ts";
 import { journalEntries, toColumn } from "./tables/binary-columns.ts";
 import {
   type JournalColumns,
-  joinOrderDetailsSql,
   journalFromColumns,
   type OrderColumns,
   orderFromColumns,
 } from "./tables/columns.ts";
-import { cachedStatement } from "./tables/statements.ts";
 
 /** Called for each changed row, with its hash before and after. */
 type RowChangeListener = (before: Hash128, after: Hash128) => void;
 
-/** An SQL expression for filler text with the same length in bytes as the column's value. */
+/** An SQL expression for filler text with the same length in bytes as the column's value. NULL stays NULL. */
 const fillerSql = (column: string): string =>
-  `replace(hex(zeroblob(length(CAST(${column} AS BLOB)))), '00', 'x')`;
+  `iif(${column} IS NULL, NULL, replace(hex(zeroblob(octet_length(${column}))), '00', 'x'))`;
 
 /**
  * Returns a function that carries out the customer erasures recorded in the given journal rows. Call it inside a
@@ -43,18 +41,12 @@ const fillerSql = (column: string): string =>
 export function customerEraser(
   database: DatabaseSync,
 ): (journal: readonly JournalRow[], changed?: RowChangeListener) => void {
-  const selectOrder = database.prepare(`SELECT * FROM orders ${joinOrderDetailsSql} WHERE number = +?`);
-  const overwriteOrder = database.prepare(
-    `UPDATE orders SET customer = ${fillerSql("customer")}, reference = ${fillerSql("reference")} WHERE number = +?`,
-  );
+  const selectOrder = database.prepare("SELECT * FROM orders WHERE number = +?");
+  const fillers = ["customer", "reference", "details"].map((column) => `${column} = ${fillerSql(column)}`);
+  const overwriteOrder = database.prepare(`UPDATE orders SET ${fillers.join()} WHERE number = +?`);
   const eraseOrder = database.prepare(
-    "UPDATE orders SET customer = NULL, reference = NULL WHERE number = +?",
+    "UPDATE orders SET customer = NULL, reference = NULL, details = ? WHERE number = +?",
   );
-  const overwriteDetails = database.prepare(
-    `UPDATE order_details SET details = ${fillerSql("details")} WHERE number = +?`,
-  );
-  const eraseDetails = database.prepare("UPDATE order_details SET details = ? WHERE number = +?");
-  const removeDetails = database.prepare("DELETE FROM order_details WHERE number = +?");
   const selectRow = database.prepare("SELECT * FROM journal WHERE position = +?");
   const overwriteRow = database.prepare(
     `UPDATE journal SET entries = ${fillerSql("entries")} WHERE position = +?`,
@@ -63,26 +55,18 @@ export function customerEraser(
   const removeSpelling = spellingRemover(database);
   const search = searchEraser(database);
   return (journal, changed) => {
-    const erasures = [...erasuresIn(journal)];
-    if (erasures.length === 0) return;
-    const removeFromIndex = legacyIndexEraser(database);
-    for (const { orders, rows: erased, changes } of erasures) {
+    for (const { orders, rows: erased, changes } of erasuresIn(journal)) {
       const shorten: (() => void)[] = [];
       for (const number of orders) {
         const columns = selectOrder.get(number) as OrderColumns | undefined;
         if (columns === undefined) continue;
         const order = orderFromColumns(columns);
         if (!hasPersonalTexts(order)) continue;
-        removeFromIndex(columns);
         if (columns.customer !== null) removeSpelling(columns.customer, number);
         overwriteOrder.run(number);
-        shorten.push(() => eraseOrder.run(number));
         const after = withoutCustomer(order);
         search.order(after);
-        overwriteDetails.run(number);
-        shorten.push(() =>
-          after.details ? eraseDetails.run(JSON.stringify(after.details), number) : removeDetails.run(number),
-        );
+        shorten.push(() => eraseOrder.run(after.details ? JSON.stringify(after.details) : null, number));
         changed?.(orderHash(order), orderHash(after));
       }
       for (const position of changes) {
@@ -100,29 +84,5 @@ export function customerEraser(
       }
       for (const step of shorten) step();
     }
-  };
-}
-
-/**
- * Returns a function that removes an order from the legacy index tables, which hold customers and references as plain
- * text. Those tables cover the orders placed before the database's format was upgraded (file-upgrades.ts).
- */
-function legacyIndexEraser(database: DatabaseSync): (order: OrderColumns) => void {
-  const isTable = cachedStatement(
-    database,
-    "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 'customer_orders'",
-  );
-  if (isTable.get() === undefined) return () => {};
-  const removals = (["customer", "reference"] as const).map((column) => {
-    const remove = cachedStatement(
-      database,
-      `DELETE FROM ${column}_orders WHERE ${column} = +? AND number = +?`,
-    );
-    return (order: OrderColumns): void => {
-      if (order[column] !== null) remove.run(order[column], order.number);
-    };
-  });
-  return (order) => {
-    for (const remove of removals) remove(order);
   };
 }

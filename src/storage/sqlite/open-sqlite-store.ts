@@ -25,7 +25,7 @@ import type { WriterOptions } from "./writer-worker.ts";
 
 export { endRefilling, quarantineStore } from "./file/damage.ts";
 
-export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "pagesMax"> {
+export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "pagesMax" | "rebuildLock"> {
   readonly identity: ReplicaIdentity;
   /** Whether the cluster is being created. If so, a database that is damaged or already has a state is refused. */
   readonly create: boolean;
@@ -52,7 +52,7 @@ export interface LoadedStore {
   readonly stored: Omit<LoadedState, "state" | "loadedHash">;
   /** The market as loaded when the store was opened. Loading it also checks the file. */
   readonly market: Market;
-  /** Whether the market was loaded without a seal to verify it, as after an older program wrote the file. */
+  /** Whether the market was loaded without a seal to verify it, as after the rebuild of a file that had none. */
   readonly isUnverified: boolean;
 }
 
@@ -66,8 +66,9 @@ export interface OpenedStore extends LoadedStore {
 
 /**
  * Open the file `orders.sqlite` in `dir`, which is created if missing. If the file is missing, or damaged and therefore
- * quarantined, an empty one is created, which the log or a copy refills. Waits while the disk is full. Throws
- * `OperatingFailure("wrong-data")` if the directory is in use or the file belongs to another replica.
+ * quarantined, an empty one is created, which the log or a copy refills. A file of an older format is rebuilt.
+ * Waits while the disk is full. Throws `OperatingFailure("wrong-data")` if the directory is in use, the file belongs to
+ * another replica, or its rebuild fails.
  */
 export async function openSqliteStore(options: SqliteStoreOptions): Promise<OpenedStore> {
   const { dir, create } = options;
@@ -112,7 +113,7 @@ async function openAndLoadDatabase(options: SqliteStoreOptions, lock: DirectoryL
     store?.fail(failure);
   };
   const writer = startWriterThread(
-    { file, identity, create, checkpointPages, retryMs, pagesMax },
+    { file, identity, create, checkpointPages, retryMs, pagesMax, rebuildLock: options.rebuildLock },
     { failed, warn, full: (full) => (store === undefined ? onFull?.(full) : store.setFull(full)) },
   );
   try {

@@ -20,7 +20,7 @@ import { negativeRefundFinder } from "./indexes/refund-finder.ts";
 import { openPurchaseFinder } from "./open-purchases.ts";
 import { usedItemFinder } from "./search/change-index.ts";
 import { searchFinder } from "./search/search-finder.ts";
-import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "./tables/columns.ts";
+import { type OrderStateColumns, orderStateFromColumns } from "./tables/columns.ts";
 import { orderChangesSelector } from "./tables/order-changes.ts";
 import { prepare, transactional } from "./tables/statements.ts";
 import { decodeOrder, type UndecodedOrder } from "./tables/undecoded-order.ts";
@@ -30,7 +30,8 @@ import { decodeOrder, type UndecodedOrder } from "./tables/undecoded-order.ts";
  * One statement reads both, so that they come from the same state. `next_item` is NULL while another replica's state is
  * being copied, because the orders may then be newer than the items.
  */
-const orderStatesSql = `SELECT *, (SELECT next_item FROM state WHERE NOT EXISTS (SELECT 1 FROM copying)) AS next_item FROM order_states ${joinOrderDetailsSql}`;
+const orderStatesSql =
+  "SELECT *, (SELECT next_item FROM state WHERE NOT EXISTS (SELECT 1 FROM copying)) AS next_item FROM order_states";
 
 interface OrderColumnsWithNextItem extends OrderStateColumns {
   readonly next_item: number | null;

@@ -13,7 +13,7 @@ test("the search for debts finds every reversal, and reads no other refund", (t)
   // Each order has three events. Every seventh of the first 1,000 orders has a reversal.
   database.exec(`WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 8999)
     INSERT INTO order_events SELECT i / 3, i FROM n;
-    INSERT INTO refunds SELECT position, 0, iif(position % 21 = 0 AND number < 1000, -1, 1) FROM order_events`);
+    INSERT INTO refunds SELECT position, iif(position % 21 = 0 AND number < 1000, -1, 1) FROM order_events`);
   assert.deepEqual(
     [...find(0, 3_000)],
     Array.from({ length: 142 }, (_, i) => 994 - 7 * i),

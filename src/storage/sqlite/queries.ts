@@ -111,9 +111,7 @@ export function prepareQueries(database: DatabaseSync) {
  * bytes each. Most keys are new, so the result lists only those that were found, each with its index in `keys`.
  */
 function storedRepliesQuery(database: DatabaseSync) {
-  const select = database.prepare(
-    "SELECT * FROM answers LEFT JOIN batches USING (position) WHERE position = +? AND key = +?",
-  );
+  const select = database.prepare("SELECT * FROM answers WHERE position = +? AND key = +?");
   const openFinder = keyFinder(database, "answer");
   return transactional(
     database,

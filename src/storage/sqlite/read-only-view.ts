@@ -62,8 +62,8 @@ export interface ReadOnlyView {
    * that position.
    */
   timeAt(position: number): number | undefined;
-  /** Reads a page of the change feed. */
-  changes(filter: ChangesFilter): Promise<ChangesPage>;
+  /** Reads a page of the change feed. A file of an older format has no index of keys or customers. */
+  changes(filter: Omit<ChangesFilter, "key" | "customer">): Promise<ChangesPage>;
   close(): void;
 }
 
@@ -115,7 +115,9 @@ function readView(database: DatabaseSync): ReadOnlyView | undefined {
     skippedOrders: [...readTable(database, skippedOrdersTable)],
     definition: JSON.parse(definition) as MarketDefinition,
     copying: readUnfinishedCopyHash(database) !== undefined,
-    skus: new Map(prepareArrays<[], [ItemId, string]>(database, "SELECT item, sku FROM skus").all()),
+    skus: new Map(
+      prepareArrays<[], [ItemId, string]>(database, "SELECT id, sku FROM items WHERE sku IS NOT NULL").all(),
+    ),
     hasReturns: database.prepare("SELECT 1 FROM returns LIMIT 1").get() !== undefined,
     hasLocations: database.prepare("SELECT 1 FROM locations LIMIT 1").get() !== undefined,
     orders: (through) => ordersUpToPosition(database, nextOrder, through < position ? through : position),

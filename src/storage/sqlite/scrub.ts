@@ -13,6 +13,7 @@ import { StoreDamage } from "./file/damage.ts";
 import { toReadFailure } from "./file/file-failure.ts";
 import { indexProblems } from "./indexes/index-problems.ts";
 import { readLoadedState } from "./load-state.ts";
+import { hasOlderLayout } from "./older/older-layout.ts";
 import { customerErasedFailure, noStateFailure } from "./read-failures.ts";
 import type { Check } from "./scrub/check.ts";
 import { checkChangeIndex } from "./scrub/check-change-index.ts";
@@ -55,7 +56,7 @@ const hashAttemptsMax = 3;
 /**
  * Returns any damage as the digest's `problems`, and stops at the first check that finds some. Throws an
  * `OperatingFailure` if there is no verdict: the store is empty or receives a copy, erasures interfered, the disk failed,
- * or `pace` threw one.
+ * or `pace` threw one. In a file of an older format, it verifies only what a rebuild copies.
  */
 export function scrub(database: DatabaseSync, pace: Pace = () => {}): Digest {
   const paceOutsideTransaction: Pace = (isUrgent) => {
@@ -72,9 +73,10 @@ export function scrub(database: DatabaseSync, pace: Pace = () => {}): Digest {
       const problem = check(database, bounds, paceOutsideTransaction);
       if (problem !== undefined) digest = { ...digest, problems: [problem] };
     };
-    structureChecks.forEach(run);
+    const isOlder = hasOlderLayout(database);
+    (isOlder ? [checkPages] : structureChecks).forEach(run);
     if (digest.problems.length === 0) digest = computeDigest(database, paceOutsideTransaction);
-    contentChecks.forEach(run);
+    (isOlder ? [checkFrame] : contentChecks).forEach(run);
     if (isCopying(database)) throw noStateFailure(true);
     return digest;
   } catch (error) {

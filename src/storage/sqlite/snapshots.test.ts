@@ -84,7 +84,8 @@ describe("snapshots of the SQLite store", () => {
     const first = Number(selectValue(database, "SELECT next_item FROM state"));
     database.exec(
       `WITH RECURSIVE ids(id) AS (VALUES(${first}) UNION ALL SELECT id + 1 FROM ids WHERE id < ${count})
-      INSERT INTO items SELECT id, 'Item ' || id, 'Title ' || id, NULL, 1, 1, 0, 1, 1 FROM ids;
+      INSERT INTO items (id, name, title, price_minor, quantity, volume, supplied, changed)
+        SELECT id, 'Item ' || id, 'Title ' || id, 1, 1, 0, 1, 1 FROM ids;
       DELETE FROM state_seal;
       UPDATE state SET next_item = ${count + 1}`,
     );

@@ -482,11 +482,11 @@ export class SqliteStore implements Store {
    * Begins copying another replica's state into this store. Each step of the copy is one transaction in the writer
    * thread.
    */
-  async beginCopy(rules?: number): Promise<IncomingCopy> {
+  async beginCopy(): Promise<IncomingCopy> {
     this.#isReceivingCopy = true;
     this.#scrubs.stop();
     await this.flush();
-    let { progress } = await this.#writer.call("beginCopy", rules);
+    let { progress } = await this.#writer.call("beginCopy");
     const finish = async (step: Promise<CopyStep>): Promise<void> => {
       const { refused, ...done } = await step;
       progress = done.progress;

@@ -76,13 +76,13 @@ describe("the SQLite store's file", () => {
       database.close();
       await assert.rejects(
         scratch.open(),
-        failsWithWrongData(/has format 99, but this program reads and writes formats 3 to 6/),
+        failsWithWrongData(/has format 99, but this program reads formats 3 to 7/),
       );
     },
   );
 
   longTest(
-    "a database keeps format 3 under rules version 1, and is upgraded to format 5 when the market adopts newer rules",
+    "a database has the same format under any rules, and keeps the rules that the market adopts",
     async () => {
       const formatOf = (): unknown => {
         const database = openDatabase(scratch.file, { readOnly: true });
@@ -96,7 +96,7 @@ describe("the SQLite store's file", () => {
       const first = { ...rows, counters: { ...rows.counters, rules: 1 } };
       store.append(logIndex(1), term(1), first);
       await store.flush();
-      assert.equal(formatOf(), 3);
+      assert.equal(formatOf(), 7);
       const { counters } = first;
       const adopted = { ...counters, rules: 2, earlierKeysUntil: ticks(77) };
       store.append(logIndex(2), term(1), {
@@ -107,7 +107,7 @@ describe("the SQLite store's file", () => {
         counters: adopted,
       });
       await store.flush();
-      assert.equal(formatOf(), 5);
+      assert.equal(formatOf(), 7);
       await store.close();
       const { state } = await (await scratch.open()).load();
       assert.deepEqual([state?.counters.rules, state?.counters.earlierKeysUntil], [2, 77]);
@@ -120,23 +120,12 @@ describe("the SQLite store's file", () => {
       await createFilledDatabase(scratch, 5);
       const database = openDatabase(scratch.file);
       const later = latestRules + 1;
-      database.exec(`INSERT OR REPLACE INTO rules VALUES (1, ${later}, 0)`);
-      database.exec("PRAGMA user_version = 4");
+      database.exec(`UPDATE state SET rules = ${later}`);
       database.close();
       const words = `uses rules version ${later}, but this program knows only versions 1 to ${latestRules}`;
       await assert.rejects(scratch.open(), failsWithWrongData(new RegExp(words)));
     },
   );
-
-  longTest("opening an old database adds the tables that later rules versions introduced", async () => {
-    await createFilledDatabase(scratch, 5);
-    const database = openDatabase(scratch.file);
-    database.exec("DROP TABLE rules; DROP TABLE skus; DROP TABLE batches; DROP TABLE state_seal");
-    database.exec("PRAGMA user_version = 3");
-    database.close();
-    const { state } = await (await scratch.open()).load();
-    assert.equal(state?.counters.rules, 1);
-  });
 
   longTest("opening another program's SQLite database as a store fails", async () => {
     const database = openDatabase(scratch.file);
@@ -168,7 +157,7 @@ describe("the SQLite store's file", () => {
       try {
         const numbers = prepareColumn(
           database,
-          "SELECT number FROM order_items WHERE item = 3 ORDER BY number DESC",
+          "SELECT DISTINCT number FROM orders, json_each(lines) WHERE value ->> 'id' = 3 ORDER BY number DESC",
         ).all();
         const expected = await findAllOrders(model, { item: 3, limit: 100_000 });
         assert.deepEqual(

@@ -63,14 +63,14 @@ test("a state that differs from what the last transaction wrote is not loaded", 
     "UPDATE session_answers SET tick = tick + 1",
     "UPDATE sessions SET below = below + 1",
     "UPDATE state SET log_index = log_index - 1",
-    "UPDATE clock SET at = at + 1",
-    "UPDATE rules SET version = version - 1",
+    "UPDATE state SET time = time + 1",
+    "UPDATE state SET rules = rules - 1",
     "UPDATE market SET definition = NULL",
     "UPDATE order_runs SET live = 0",
     "UPDATE answer_runs SET live = 0",
     "UPDATE journal_runs SET live = 0",
     "UPDATE state_seal SET rows_hash = 'none'",
-    "PRAGMA user_version = 4",
+    "PRAGMA user_version = 15",
   ]) {
     database.exec(`BEGIN; ${sql}`);
     assert.throws(() => loadState(database), /is damaged: the stored hash does not match/, sql);
@@ -86,9 +86,9 @@ test("a damaged definition is neither sealed by later transactions, nor given to
   assert.throws(() => prepareQueries(database).openSnapshot(1_000), /does not match the market's definition/);
 });
 
-test("a transaction of an older program removes the seal, and the next one of this program seals again", (t) => {
+test("a file without a seal is loaded, and its next transaction seals it", (t) => {
   const { database, write } = sampleDatabase(t);
-  database.exec("UPDATE state SET ticks = ticks + 1; INSERT OR REPLACE INTO state SELECT * FROM state");
+  database.exec("UPDATE state SET ticks = ticks + 1; DELETE FROM state_seal");
   assert.equal(readSealedHash(database), undefined);
   loadState(database);
   write();

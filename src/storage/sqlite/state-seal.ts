@@ -6,13 +6,14 @@
  * - the *frame*: counters, sessions, the file's format, and the live runs of the indexes that commands use. Healthy runs can have gaps
  *   between them, so only a stored hash shows that one is missing.
  *
- * Older programs know no seal, so a trigger deletes it whenever the state is written. A file without a seal is loaded
- * unverified, and its next transaction seals it. Seals outlive upgrades: a change to these hashes needs a new table.
+ * A file without a seal is loaded unverified, and its next transaction seals it. A change to these hashes needs a new
+ * file format.
  */
 
 import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../app/schema.ts";
 import { formatHash, type Hash128, HashSum, hash128, parseHash } from "../../lib/hash128.ts";
+import { hasOlderLayout, olderFrameQueries } from "./older/older-layout.ts";
 import type { StateAfterEntry } from "./tables/entry-group.ts";
 import { fileOf, prepareColumn } from "./tables/statements.ts";
 import { readUnfinishedCopyHash } from "./tables/tables.ts";
@@ -24,14 +25,14 @@ type StateWriter = (state: StateAfterEntry) => void;
 const definitionQueries = { market: "SELECT definition FROM market" };
 
 const frameTables = [
-  ...["state", "rules", "clock"],
+  "state",
   ...schema.tables.filter(({ code }) => code === undefined).map(({ name }) => name),
 ];
 
 const frameQueries: Readonly<Record<string, string>> = Object.fromEntries([
   ["format", "PRAGMA user_version"],
   ...frameTables.map((table) => [table, `SELECT * FROM "${table}"`]),
-  // The index `change` is left out, because release 1.0 must compute the same seal.
+  // The index `change` is left out, because it changes in transactions that do not write the state.
   ...["order", "answer", "journal"].map((index) => [
     `${index}_runs`,
     `SELECT * FROM ${index}_runs WHERE live`,
@@ -59,8 +60,8 @@ export function withSeal(database: DatabaseSync, writeState: StateWriter): State
     // An unchanged definition keeps its hash. It may be long, and hashing it again would seal any damage to it.
     const keptHash = state.definition === undefined ? selectDefinitionHash.get() : undefined;
     writeState(state);
-    if (state.loadedHash !== undefined)
-      upsert.run(formatHash(state.loadedHash), keptHash ?? hashDefinition(), hashFrame());
+    if (state.loadedHash === undefined) database.exec("DELETE FROM state_seal");
+    else upsert.run(formatHash(state.loadedHash), keptHash ?? hashDefinition(), hashFrame());
   };
 }
 
@@ -73,7 +74,9 @@ export function readSealedHash(database: DatabaseSync): Hash128 | undefined {
   if (seal === undefined || readUnfinishedCopyHash(database) !== undefined) return undefined;
   if (seal.definition_hash !== queryHasher(database, definitionQueries)())
     throw sealMismatch(fileOf(database), "the market's definition");
-  if (seal.frame_hash !== queryHasher(database, frameQueries)())
+  if (
+    seal.frame_hash !== queryHasher(database, hasOlderLayout(database) ? olderFrameQueries : frameQueries)()
+  )
     throw sealMismatch(fileOf(database), "the counters, the sessions and the list of index runs");
   const rowsHash = parseHash(seal.rows_hash);
   if (rowsHash === undefined) throw sealMismatch(fileOf(database), loadedRowsPart);

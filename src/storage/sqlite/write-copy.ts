@@ -19,18 +19,14 @@ import type { LogIndex, Term } from "../../lib/units.ts";
 import type { MarketState } from "../../market/state/state.ts";
 import type { Table } from "../../market/tables/table.ts";
 import type { Counters } from "../../market/values/counters.ts";
-import { allocationsSince } from "../../market/versions.ts";
 import type { CopyProgress } from "../store/port.ts";
 import { type AppendOnlyTable, decodeRange, readRange, rowFormats } from "../store/row-ranges.ts";
 import { customerEraser } from "./erase.ts";
 import { trimFulfillments } from "./indexes/fulfillment-index.ts";
 import type { IndexWriter } from "./indexes/index-writer.ts";
-import { itemOrdersTrimmer } from "./indexes/item-orders.ts";
 import { trimRuns } from "./indexes/sorted-runs.ts";
 import { readTable, tableWriter } from "./tables/described-tables.ts";
-import { hasFormat } from "./tables/file-upgrades.ts";
-import { answersByKeySql } from "./tables/sql-schema.ts";
-import { hasResultCode } from "./tables/sqlite-error.ts";
+import type { StateAfterEntry } from "./tables/entry-group.ts";
 import { cachedStatement, transactional } from "./tables/statements.ts";
 import {
   countersFromColumns,
@@ -54,7 +50,7 @@ export interface StateToInstall {
    * items would exceed the thread's heap.
    */
   readonly tables: Readonly<Record<string, readonly Uint8Array[]>>;
-  readonly state: Pick<MarketState, "definition" | "counters" | "sessionAnswers">;
+  readonly state: Pick<MarketState, "counters" | "sessionAnswers"> & Pick<StateAfterEntry, "definition">;
 }
 
 /** Thrown when the copied rows do not match the state hash. The copied rows have then been removed. */
@@ -68,7 +64,7 @@ export class CopyMismatch extends Error {
  */
 export interface CopyWriter {
   /** Begin a copy, or continue the one that was interrupted. */
-  begin(rules?: number): void;
+  begin(): void;
   add(table: AppendOnlyTable, range: Uint8Array): void;
   install(installed: StateToInstall): void;
   progress(): CopyProgress;
@@ -79,27 +75,13 @@ export function copyWriter(database: DatabaseSync, indexes: IndexWriter): CopyWr
   const tables = appendOnlyWriters(database, indexes);
   const inTransaction = <Args extends unknown[]>(step: (...args: Args) => void) =>
     transactional(database, step, "IMMEDIATE");
-  const installState = inTransaction(stateInstaller(database, indexes));
-  const discardCopied = inTransaction(() => {
-    removeRowsBeyond(database, readOwnStateBounds(database));
-    dropAnswersIndex(database);
-  });
-  const beginCopy = inTransaction((rules: number) => {
-    if (rules >= allocationsSince) indexes.upgradeFile("keyRuns");
-    if (readUnfinishedCopyHash(database) !== undefined) return;
-    writeUnfinishedCopyHash(database, appendOnlyHashBeforeCopy(database));
-    // Upgrade the file format before copying, so that the copied orders do not go into the old format's indexes. If
-    // the copy fails, they then need not be removed from those indexes.
-    const state = readState(database);
-    if (state === undefined || state.rules !== undefined) indexes.upgradeFile("orderRuns");
-    dropAnswersIndex(database);
-  });
+  const installState = inTransaction(stateInstaller(database));
+  const discardCopied = inTransaction(() => removeRowsBeyond(database, readOwnStateBounds(database)));
   return {
-    begin(rules = 1) {
-      // The upgrade keeps the index of idempotency keys, which an interrupted copy may have dropped.
-      if (rules >= allocationsSince) buildAnswersIndex(database);
-      beginCopy(rules);
-    },
+    begin: inTransaction(() => {
+      if (readUnfinishedCopyHash(database) === undefined)
+        writeUnfinishedCopyHash(database, appendOnlyHashBeforeCopy(database));
+    }),
     add: inTransaction(<Table extends AppendOnlyTable>(table: Table, range: Uint8Array) => {
       const { hash } = rowFormats[table];
       const sum = unfinishedCopyHashSum(database);
@@ -112,7 +94,6 @@ export function copyWriter(database: DatabaseSync, indexes: IndexWriter): CopyWr
       writeUnfinishedCopyHash(database, sum.value());
     }),
     install(installed) {
-      buildAnswersIndex(database);
       try {
         installState(installed);
       } catch (error) {
@@ -124,35 +105,6 @@ export function copyWriter(database: DatabaseSync, indexes: IndexWriter): CopyWr
     },
     progress: () => readCopyProgress(database),
   };
-}
-
-/**
- * Drops the index of idempotency keys if the table of stored replies is still empty. Building the index once, after the
- * copy, is faster: the keys are random, so each insert would write to a random page of the growing index.
- */
-function dropAnswersIndex(database: DatabaseSync): void {
-  if (hasFormat(database, "orderRuns") && readLastPosition(database, "answers") === 0)
-    database.exec("DROP INDEX IF EXISTS answers_by_key");
-}
-
-/**
- * Builds the SQL index of idempotency keys, if the file's format has one and it is missing. Call it outside any
- * transaction, because it switches SQLite to sorting in a temporary file, which takes fifty megabytes for a million keys.
- */
-export function buildAnswersIndex(database: DatabaseSync): void {
-  if (hasFormat(database, "keyRuns")) return;
-  database.exec("PRAGMA temp_store = FILE");
-  try {
-    database.exec(answersByKeySql);
-  } catch (error) {
-    if (!hasResultCode(error, "IOERR_GETTEMPPATH")) throw error;
-    // Sort in memory instead: there is no writable directory for temporary files, for example in a container that may
-    // write only its data.
-    database.exec("PRAGMA temp_store = MEMORY");
-    database.exec(answersByKeySql);
-  } finally {
-    database.exec("PRAGMA temp_store = MEMORY");
-  }
 }
 
 function readCopyProgress(database: DatabaseSync): CopyProgress {
@@ -196,8 +148,8 @@ function writeUnfinishedCopyHash(database: DatabaseSync, sum: Hash128): void {
 const unfinishedCopyHashSum = (database: DatabaseSync): HashSum =>
   new HashSum(present(readUnfinishedCopyHash(database), "the row in `copying`"));
 
-function stateInstaller(database: DatabaseSync, indexes: IndexWriter): (installed: StateToInstall) => void {
-  const writeState = stateWriter(database, indexes);
+function stateInstaller(database: DatabaseSync): (installed: StateToInstall) => void {
+  const writeState = stateWriter(database);
   const described = schema.tables.map((table) => [table, tableWriter(database, table)] as const);
   const sessionAnswers = sessionAnswersWriter(database);
   const erase = customerEraser(database);
@@ -255,7 +207,7 @@ function* decodeTableRows({ tables }: StateToInstall, { name, row }: Table): Ite
   for (const range of tables[name] ?? []) yield* decodeRange(range, row.read);
 }
 
-function hashOfInstalledRows(installed: StateToInstall): Hash128 {
+export function hashOfInstalledRows(installed: StateToInstall): Hash128 {
   const sum = new HashSum();
   for (const table of schema.tables)
     for (const row of decodeTableRows(installed, table)) sum.add(table.hash(row));
@@ -284,23 +236,19 @@ function removeRowsBeyond(database: DatabaseSync, { nextOrder: orders, position 
   };
   subtract("orders", orders);
   for (const table of tablesKeyedByPosition) subtract(table, position);
-  for (const table of ["orders", "order_details"])
-    database.prepare(`DELETE FROM ${table} WHERE number >= +?`).run(orders);
+  database.prepare("DELETE FROM orders WHERE number >= +?").run(orders);
   for (const table of [
     ...tablesKeyedByPosition,
-    "batches",
     "returns",
     "order_events",
     "payment_events",
     "refunds",
     "erasures",
-    "journal_keys",
   ]) {
     database.prepare(`DELETE FROM ${table} WHERE position > +?`).run(position);
   }
   trimFulfillments(database, { nextOrder: orders, position });
   for (const index of ["answer", "journal"] as const) trimRuns(database, index, position + 1);
-  if (hasFormat(database, "orderRuns")) trimRuns(database, "order", orders);
-  else itemOrdersTrimmer(database)(orders);
+  trimRuns(database, "order", orders);
   writeUnfinishedCopyHash(database, sum.value());
 }

@@ -11,7 +11,6 @@ import { orderEventsIn } from "../../market/changes/event-changes.ts";
 import { returnsIn } from "../../market/changes/order-changes.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import { orderRow } from "../../market/tables/rows.ts";
-import { allocationsSince } from "../../market/versions.ts";
 import type { AppendOnlyRows, AppendOnlyTable } from "../store/row-ranges.ts";
 import { customerEraser } from "./erase.ts";
 import { fulfillmentWriter } from "./indexes/fulfillment-index.ts";
@@ -25,7 +24,6 @@ import { bulkInsert, type RowWriter } from "./tables/bulk-insert.ts";
 import { hashToBlob } from "./tables/columns.ts";
 import { tableWriter } from "./tables/described-tables.ts";
 import { changedRowsOf, journalOf, type SealedGroup, type StateAfterEntry } from "./tables/entry-group.ts";
-import { hasFormat } from "./tables/file-upgrades.ts";
 import { linesToJson } from "./tables/order-lines-json.ts";
 import { transactional } from "./tables/statements.ts";
 
@@ -45,7 +43,7 @@ export function groupWriter(
   const tables = appendOnlyWriters(database, indexes);
   const sessionAnswers = sessionAnswersWriter(database);
   const described = new Map(schema.tables.map((table) => [table.name, tableWriter(database, table)]));
-  const writeState = stateWriter(database, indexes);
+  const writeState = stateWriter(database);
   const forget = database.prepare(
     "DELETE FROM session_answers WHERE session = +? AND sequence BETWEEN +? AND +?",
   );
@@ -76,7 +74,6 @@ export function groupWriter(
   return transactional(
     database,
     (group: SealedGroup) => {
-      if (group.state.counters.rules >= allocationsSince) indexes.upgradeFile("keyRuns");
       search.step();
       addOrders(new ByteReader(group.orders));
       tables.orders.end();
@@ -113,30 +110,21 @@ export function appendOnlyWriters(
   // `side` and `shape` each have two possible texts. Bind a flag and let SQL choose the text, because a number is
   // cheaper to bind than a string. For the common text the flag is null, which `bulkInsert` need not bind at all.
   const [side, shape] = ["iif(?, 'sell', 'buy')", "iif(?, 'lines', 'single')"];
-  const orders = bulkInsert(database, "orders", ["?", "?", side, shape, "?", "?", "?", "?", "?"]);
+  const orders = bulkInsert(database, "orders", ["?", "?", side, shape, "?", "?", "?", "?", "?", "?"]);
   const cancel = database.prepare("INSERT INTO cancellations VALUES (?, ?, ?) ON CONFLICT DO NOTHING");
-  const answers = bulkInsert(database, "answers", Array(7).fill("?"));
-  const batch = database.prepare("INSERT INTO batches VALUES (?, ?)");
+  const answers = bulkInsert(database, "answers", Array(8).fill("?"));
   const record = bulkInsert(database, "journal", ["?", "?", "?"]);
-  /** Whether the file takes binary values. That may change between two transactions. */
-  let takesBinary: boolean | undefined;
-  const isBinary = (value: object): boolean => {
-    if (!isAboutHold(value)) return false;
-    takesBinary ??= hasFormat(database, "keyRuns");
-    return takesBinary;
-  };
   /**
    * Caches the column for the previous journal row's `entries`. Consecutive orders placed with the same API key share
    * that array, so it is serialized only once.
    */
   let last: { readonly entries: JournalRow["entries"]; readonly column: string | Buffer } | undefined;
   const addErasure = database.prepare("INSERT INTO erasures VALUES (?)");
-  const addDetails = database.prepare("INSERT INTO order_details VALUES (?, ?)");
   const addEvent = database.prepare("INSERT INTO order_events VALUES (?, ?)");
   const indexPayments = paymentEventWriter(database);
-  const addRefund = database.prepare("INSERT INTO refunds VALUES (?, ?, ?)");
+  const addRefund = database.prepare("INSERT INTO refunds VALUES (?, ?)");
   const fulfillments = fulfillmentWriter(database);
-  const addReturn = database.prepare("INSERT INTO returns VALUES (?, ?, ?, ?, ?)");
+  const addReturn = database.prepare("INSERT INTO returns VALUES (?, ?)");
   return {
     orders: {
       add(order) {
@@ -144,8 +132,8 @@ export function appendOnlyWriters(
         const isSale = order.side === "sell" ? 1 : null;
         const hasLines = order.shape === "lines" ? 1 : null;
         const lines = linesToJson(order.lines);
-        orders.add([number, position, isSale, hasLines, lines, totalMinor, reference, customer, at]);
-        if (order.details !== undefined) addDetails.run(number, JSON.stringify(order.details));
+        const details = order.details === undefined ? null : JSON.stringify(order.details);
+        orders.add([number, position, isSale, hasLines, lines, totalMinor, reference, customer, at, details]);
         indexes.orders.add(order);
         fulfillments.add(order);
       },
@@ -168,7 +156,7 @@ export function appendOnlyWriters(
         if (row.entries !== last?.entries)
           last = {
             entries: row.entries,
-            column: toColumn(journalEntries, row.entries, row.entries.some(isBinary)),
+            column: toColumn(journalEntries, row.entries, row.entries.some(isAboutHold)),
           };
         record.add([row.position, row.at, last.column]);
         if (row.entries.some(({ kind }) => kind === customerErased.name)) addErasure.run(row.position);
@@ -176,21 +164,19 @@ export function appendOnlyWriters(
           const key = schema.kindOfChange(change).key?.(change);
           if (key !== undefined) indexes.journalKeys.add([key, row.position]);
         }
-        for (const { position, order, at, lines, restocked } of returnsIn([row])) {
-          addReturn.run(position, order, at, JSON.stringify(lines), restocked ? 1 : 0);
+        for (const { position, order } of returnsIn([row])) {
+          addReturn.run(position, order);
           fulfillments.touch(order);
         }
         indexPayments(row);
         for (const event of orderEventsIn([row])) {
           addEvent.run(event.order, event.position);
-          if (event.kind === "order-refunded") addRefund.run(event.position, event.at, event.refundMinor);
-          else if (event.kind === "refund-reversed")
-            addRefund.run(event.position, event.at, -event.refundMinor);
+          if (event.kind === "order-refunded") addRefund.run(event.position, event.refundMinor);
+          else if (event.kind === "refund-reversed") addRefund.run(event.position, -event.refundMinor);
           else if (event.kind === "refund-corrected") {
             const { withdrawn, replacement, freed } = event;
             addRefund.run(
               event.position,
-              event.at,
               replacement.refundMinor + (freed?.refundMinor ?? 0) - (withdrawn?.refundMinor ?? 0),
             );
           } else if (event.kind !== "payment-erased") fulfillments.touch(event.order);
@@ -199,7 +185,6 @@ export function appendOnlyWriters(
       end() {
         record.end();
         indexes.journalKeys.end();
-        takesBinary = undefined;
         fulfillments.end();
       },
     },
@@ -207,21 +192,19 @@ export function appendOnlyWriters(
       add(answer) {
         const { id, position } = answer;
         if (id.kind !== "key") return;
-        answers.add([position, hashToBlob(id.key), ...answerColumns(answer, isBinary)]);
+        answers.add([position, hashToBlob(id.key), ...answerColumns(answer, isAboutHold), id.place ?? null]);
         indexes.answerKeys.add([id.key, position]);
-        if (id.place !== undefined) batch.run(position, id.place);
       },
       end() {
         answers.end();
         indexes.answerKeys.end();
-        takesBinary = undefined;
       },
     },
   };
 }
 
 /**
- * Converts a stored reply to the values of the trailing columns that `answers` and `session_answers` have in common.
+ * Converts a stored reply to the values of the columns that `answers` and `session_answers` have in common.
  */
 function answerColumns({ body, tick, outcome }: StoredReply, isBinary?: (reply: object) => boolean) {
   return [
@@ -246,23 +229,15 @@ export function sessionAnswersWriter(database: DatabaseSync): RowWriter<StoredRe
   };
 }
 
-/**
- * Returns a function that writes the state's log index, counters and seal. If the market has adopted a rules version
- * above 1, it also upgrades the file to the format `orderRuns`, in the same transaction.
- */
-export function stateWriter(database: DatabaseSync, indexes: IndexWriter): (state: StateAfterEntry) => void {
+/** Returns a function that writes the state's log index, counters and seal. */
+export function stateWriter(database: DatabaseSync): (state: StateAfterEntry) => void {
   const define = database.prepare("UPDATE market SET definition = ?");
-  const upsert = database.prepare("INSERT OR REPLACE INTO state VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?)");
-  const setClock = database.prepare("INSERT OR REPLACE INTO clock VALUES (1, ?)");
-  const upsertRules = database.prepare("INSERT OR REPLACE INTO rules VALUES (1, ?, ?)");
+  const upsert = database.prepare("REPLACE INTO state VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)");
   return withSeal(database, ({ index, term, counters, definition }) => {
-    const { position, ticks, nextOrder, nextItem, hash, rules, earlierKeysUntil } = counters;
+    const { position, ticks, nextOrder, nextItem, hash, rules, earlierKeysUntil, time } = counters;
     if (definition !== undefined) define.run(JSON.stringify(definition));
-    const hashes = counters.hashes.map((at) => ({ position: at.position, hash: formatHash(at.hash) }));
-    upsert.run(index, term, position, ticks, nextOrder, nextItem, formatHash(hash), JSON.stringify(hashes));
-    if (counters.time > 0) setClock.run(counters.time);
-    if (rules === 1) return;
-    upsertRules.run(rules, earlierKeysUntil);
-    indexes.upgradeFile("orderRuns");
+    const published = counters.hashes.map((at) => ({ position: at.position, hash: formatHash(at.hash) }));
+    const hashes = [formatHash(hash), JSON.stringify(published)];
+    upsert.run(index, term, position, ticks, nextOrder, nextItem, ...hashes, rules, earlierKeysUntil, time);
   });
 }

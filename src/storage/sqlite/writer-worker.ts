@@ -18,10 +18,11 @@ import { lowerThreadPriority } from "../../lib/threads/thread-priority.ts";
 import { type LogIndex, logIndex } from "../../lib/units.ts";
 import type { CopyProgress } from "../store/port.ts";
 import type { AppendOnlyTable } from "../store/row-ranges.ts";
-import { type DatabaseOptions, openForWriting } from "./file/database.ts";
+import { limitPages, openForWriting } from "./file/database.ts";
 import { isDiskFull, threadFailureReport, toStoreFailure } from "./file/file-failure.ts";
 import type { StateSize, ThreadCall, ThreadReport } from "./file/thread-messages.ts";
 import { indexWriter } from "./indexes/index-writer.ts";
+import { type RebuildOptions, rebuildOlderFile } from "./older/rebuild-older-file.ts";
 import { type RevenueWriter, revenueWriter } from "./revenue/revenue-writer.ts";
 import { type ChangeIndexWriter, changeIndexWriter } from "./search/change-index.ts";
 import { type SearchWriter, searchWriter } from "./search/search-writer.ts";
@@ -32,14 +33,9 @@ import { readState, readUnfinishedCopyHash } from "./tables/tables.ts";
 import { CopyMismatch, type CopyWriter, copyWriter, type StateToInstall } from "./write-copy.ts";
 import { groupWriter } from "./write-group.ts";
 
-export interface WriterOptions extends DatabaseOptions {
+export interface WriterOptions extends RebuildOptions {
   /** The delay before a transaction is retried on a full disk. */
   readonly retryMs: number;
-  /**
-   * For tests: the maximum number of pages in the file, or 0 for no limit. It is read before every transaction. A
-   * transaction that needs more pages fails as on a full disk.
-   */
-  readonly pagesMax?: Int32Array<SharedArrayBuffer> | undefined;
 }
 
 /** The result of one step of copying another replica's state. */
@@ -89,9 +85,11 @@ let retryTimer: NodeJS.Timeout | undefined;
 const writerCalls = {
   /**
    * Opens the database, and returns its last log index, the size of its state, and whether a state copy is unfinished.
-   * This must be the first call.
+   * A file of an older format is rebuilt first. This must be the first call.
    */
   open(): { readonly index: LogIndex; readonly size: StateSize; readonly copying: boolean } {
+    if (database === undefined)
+      rebuildOlderFile(options, (message) => sendReport({ kind: "warning", message }));
     database ??= openForWriting(options);
     createWriters(database);
     // Now that the database is open, this thread can have a low priority: no order waits for it, unless the write
@@ -113,7 +111,7 @@ const writerCalls = {
       saleUntilMs = performance.now() + sale.pauseMs;
     scheduleCatchUp();
   },
-  beginCopy: (rules?: number) => runCopyStep(() => stateCopyWriter.begin(rules)),
+  beginCopy: () => runCopyStep(() => stateCopyWriter.begin()),
   addRows: (table: AppendOnlyTable, range: Uint8Array) =>
     runCopyStep(() => stateCopyWriter.add(table, range)),
   install: (state: StateToInstall) =>
@@ -206,8 +204,7 @@ function executeCalls(): void {
   retryTimer = undefined;
   for (let call = waitingCalls[0]; call !== undefined; call = waitingCalls[0]) {
     try {
-      if (options.pagesMax !== undefined)
-        database?.exec(`PRAGMA max_page_count = ${Atomics.load(options.pagesMax, 0) || 0xffff_fffe}`);
+      if (database !== undefined) limitPages(database, options);
       const run = allCalls[call.name as keyof typeof allCalls] as (...args: readonly unknown[]) => unknown;
       const result = run(...call.args);
       setDiskFull(false);

@@ -152,7 +152,7 @@ class StateCopy {
     if (copied.index < atLeast) throw new SourceFailed("is behind", false);
     const { counters } = copied.state;
     // Call `beginCopy` again for each source replica, because the store discards the copied rows after a hash mismatch.
-    const copy = await store.beginCopy(counters.rules);
+    const copy = await store.beginCopy();
     const event = { from: source.name, position: counters.position } as const;
     onEvent({ kind: "snapshot-started", ...event });
     const orders = await fetchRows(link, copy, "orders", copied.state, onRows);

@@ -122,8 +122,8 @@ export function countingStore(store: Store): DestinationStore & { orders: number
     get flushed() {
       return store.flushed;
     },
-    beginCopy: async (rules?: number) => {
-      const copy = await store.beginCopy(rules);
+    beginCopy: async () => {
+      const copy = await store.beginCopy();
       return {
         progress: copy.progress,
         add: (table: AppendOnlyTable, rows: Uint8Array) => {

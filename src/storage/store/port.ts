@@ -219,8 +219,8 @@ export interface Store {
 
   /**
    * Reports the revenue of these periods, including everything appended before the call. It rejects for the same
-   * reasons as `orders`. It also rejects while the revenue sums are far behind the orders, which happens after an
-   * upgrade or after copying another replica's state.
+   * reasons as `orders`. It also rejects while the revenue sums are far behind the orders, which happens after
+   * copying another replica's state.
    */
   revenue(bounds: PeriodBounds, deadlineMs?: number): Promise<RevenueReport>;
 
@@ -252,9 +252,9 @@ export interface Store {
 
   /**
    * Begin copying another replica's state, or resume an interrupted copy. Nothing may be appended until it is
-   * installed. If the store is told the state's version of the `rules`, it may use a format that older programs lack.
+   * installed.
    */
-  beginCopy(rules?: number): Promise<IncomingCopy>;
+  beginCopy(): Promise<IncomingCopy>;
 
   /**
    * Reads all durable rows, and verifies the state hash, the stock totals, and every index and sum that is derived from

@@ -26,7 +26,7 @@ import {
   startRecoveryFixture,
 } from "../recovery.test-support.ts";
 
-/** Makes a database look like one of an older release: the start cannot verify it, and so scrubs it at once. */
+/** Without its seal, the start cannot verify a database, and so scrubs it at once. */
 const unseal = "DELETE FROM state_seal";
 const alterOrder = "UPDATE orders SET at = at - 1 WHERE number = 7";
 

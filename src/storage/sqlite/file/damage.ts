@@ -37,6 +37,9 @@ export interface QuarantinedFile {
 /** The database file of the store in `dir`. */
 export const storeFile = (dir: string): string => join(dir, "orders.sqlite");
 
+/** The file that replaces a database of an older format, while it is being built. */
+export const newStoreFile = (dir: string): string => `${storeFile(dir)}.new`;
+
 export const damageMarkPath = (dir: string): string => `${storeFile(dir)}.damaged`;
 const refillNoteFile = (dir: string): string => `${storeFile(dir)}.refilling`;
 const copyMarkFile = (dir: string): string => `${storeFile(dir)}.copied`;

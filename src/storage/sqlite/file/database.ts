@@ -8,16 +8,14 @@
  * long as finding a row.
  */
 
-import { closeSync, existsSync, fstatSync, openSync, readSync } from "node:fs";
+import { closeSync, existsSync, fstatSync, openSync, readSync, statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { latestRules, supportsRulesVersion } from "../../../app/schema.ts";
 import { OperatingFailure } from "../../../lib/failure.ts";
-import { backfillClockSteps } from "../indexes/clock-steps.ts";
-import { backfillCustomerSpellings } from "../indexes/customer-spellings.ts";
-import { keepIntegrityCheckComplete } from "../tables/edit-schema.ts";
-import { allTablesSql, applicationId, fileFormats, laterTablesSql } from "../tables/sql-schema.ts";
-import { prepareColumn, selectValue, transactional } from "../tables/statements.ts";
-import { readState } from "../tables/tables.ts";
+import { hasOlderLayout, oldestFileFormat, presentOlderLayout } from "../older/older-layout.ts";
+import { allTablesSql, applicationId, fileFormat } from "../tables/sql-schema.ts";
+import { isSqliteError } from "../tables/sqlite-error.ts";
+import { selectValue, transactional } from "../tables/statements.ts";
 import { StoreDamage } from "./damage.ts";
 import { writeZeroUnsigned } from "./unsigned-zero.ts";
 
@@ -33,6 +31,11 @@ export interface DatabaseOptions {
   /** Whether the cluster is being created. If so, a file that already contains a market's state is refused. */
   readonly create: boolean;
   readonly checkpointPages: number;
+  /**
+   * For tests: the maximum number of pages in the file, or 0 for no limit. It is read before every transaction. A
+   * transaction that needs more pages fails as on a full disk.
+   */
+  readonly pagesMax?: Int32Array<SharedArrayBuffer> | undefined;
 }
 
 /**
@@ -54,6 +57,8 @@ export function openForWriting(options: DatabaseOptions): DatabaseSync {
   return setUpOrClose(writeZeroUnsigned(new DatabaseSync(file, { timeout: 5_000 })), (database) => {
     // The header is checked before the first write, so that a file of another program is not changed.
     const empty = checkHeader(database, file);
+    if (hasOlderLayout(database))
+      throw new OperatingFailure("storage", `${file} has an older format, and has not been rebuilt.`);
     database.exec("PRAGMA journal_mode = WAL");
     // Sync every commit, so that it is durable. That is affordable because transactions are few: each contains
     // everything that has accumulated since the last one.
@@ -69,25 +74,14 @@ export function openForWriting(options: DatabaseOptions): DatabaseSync {
     database.exec("PRAGMA secure_delete = ON");
     limitMemory(database, cacheKiB.writer);
     if (empty) createTables(database, options.identity);
-    else {
-      checkIdentity(database, options);
-      database.exec(laterTablesSql);
-      keepIntegrityCheckComplete(database);
-      // Under an old rules version, an older Bazaar release may have written this file. Such releases do not maintain
-      // the index tables `customer_spellings` and `clock_steps`, so rebuild both.
-      if ((readState(database)?.rules?.version ?? 1) < minRulesForIndexes) {
-        backfillCustomerSpellings(database);
-        backfillClockSteps(database);
-      }
-    }
+    else checkContents(database, options);
     return database;
   });
 }
 
-/**
- * Every Bazaar release that supports this rules version maintains the tables `customer_spellings` and `clock_steps`.
- */
-const minRulesForIndexes = 5;
+export function limitPages(database: DatabaseSync, { pagesMax }: DatabaseOptions): void {
+  if (pagesMax) database.exec(`PRAGMA max_page_count = ${Atomics.load(pagesMax, 0) || 0xffff_fffe}`);
+}
 
 /** Open a second connection for reading. The writer must have opened the file before. */
 export function openForReading(file: string): DatabaseSync {
@@ -108,21 +102,33 @@ export function setUpOrClose<T>(database: DatabaseSync, use: (database: Database
 }
 
 /**
- * Opens the database read-only from a process other than its replica. An older program may have written it, so any
- * table that it lacks is created as an empty temporary table. If `identity` is given, the file's format and owner are
- * checked, with the same errors as in `openForWriting`.
+ * Opens the database read-only from a process other than its replica. A file of an older format appears to have today's
+ * tables. If `identity` is given, the file's format and owner are checked, with the same errors as in `openForWriting`.
  */
-export function openFromOtherProcess(file: string, identity?: ReplicaIdentity): DatabaseSync {
-  return setUpOrClose(openForReading(file), (database) => {
-    if (identity !== undefined) {
-      if (checkHeader(database, file)) throw wrongDataFailure(`${file} is empty.`);
-      checkIdentity(database, { file, identity, create: false });
-    }
-    const existing = new Set(prepareColumn(database, "SELECT name FROM sqlite_schema").all());
-    for (const [statement, name] of laterTablesSql.matchAll(/(?:TABLE|VIEW) IF NOT EXISTS "?(\w+)[^;]*/g))
-      if (!existing.has(name)) database.exec(`CREATE TEMP ${statement}`);
-    return database;
+export function openFromOtherProcess(file: string, identity?: ReplicaIdentity, create = false): DatabaseSync {
+  const inode = statSync(file, { throwIfNoEntry: false })?.ino;
+  const database = setUpOrClose(openForReading(file), (opened) => {
+    if (hasOlderLayout(opened)) presentOlderLayout(opened);
+    if (identity === undefined) return opened;
+    if (checkHeader(opened, file)) throw wrongDataFailure(`${file} is empty.`);
+    checkContents(opened, { file, identity, create });
+    return opened;
   });
+  if (statSync(file, { throwIfNoEntry: false })?.ino === inode) return database;
+  // A rebuild has replaced the file. This connection would combine the old file with the new one's write-ahead log.
+  database.close();
+  return openFromOtherProcess(file, identity, create);
+}
+
+/** Whether the file has an older format. False if it is missing or unreadable, which opening it then reports. */
+export function isOlderFile(file: string): boolean {
+  try {
+    using database = openForReading(file);
+    return hasOlderLayout(database);
+  } catch (error) {
+    if (isSqliteError(error)) return false;
+    throw error;
+  }
 }
 
 function limitMemory(database: DatabaseSync, cache: number): void {
@@ -169,20 +175,18 @@ function checkHeader(database: DatabaseSync, file: string): boolean {
       `${file} is an SQLite database, but not a replica's database. Use another data directory.`,
     );
   }
-  const { firstRules, keyRuns: newest } = fileFormats;
-  if (version < firstRules || version > newest) {
+  if (version < oldestFileFormat || version > fileFormat) {
     throw wrongDataFailure(
-      `${file} has format ${version}, but this program reads and writes formats ${firstRules} to ${newest}. ` +
+      `${file} has format ${version}, but this program reads formats ${oldestFileFormat} to ${fileFormat}. ` +
         "Use the version of Bazaar that wrote it, or another data directory.",
     );
   }
-  if (version !== firstRules) checkRulesVersion(database, file);
   return false;
 }
 
 /** Throws if the market in this file uses a rules version that this program does not know. */
 function checkRulesVersion(database: DatabaseSync, file: string): void {
-  const rules = selectValue(database, "SELECT version FROM rules");
+  const rules = selectValue(database, "SELECT rules FROM state");
   if (rules === undefined || supportsRulesVersion(Number(rules))) return;
   throw wrongDataFailure(
     `${file} uses rules version ${String(rules)}, but this program knows only versions 1 to ${latestRules}. ` +
@@ -194,17 +198,18 @@ function createTables(database: DatabaseSync, identity: ReplicaIdentity): void {
   transactional(database, () => {
     database.exec(allTablesSql);
     database.exec(`PRAGMA application_id = ${applicationId}`);
-    database.exec(`PRAGMA user_version = ${fileFormats.firstRules}`);
+    database.exec(`PRAGMA user_version = ${fileFormat}`);
     database
       .prepare("INSERT INTO market (one, cluster, replica) VALUES (1, ?, ?)")
       .run(identity.cluster, identity.replica);
   })();
 }
 
-function checkIdentity(
+function checkContents(
   database: DatabaseSync,
   { file, identity, create }: Omit<DatabaseOptions, "checkpointPages">,
 ): void {
+  checkRulesVersion(database, file);
   const row = database.prepare("SELECT cluster, replica FROM market").get() as ReplicaIdentity | undefined;
   if (row === undefined)
     throw new StoreDamage(`${file} is damaged: it does not name its cluster and replica`);

@@ -58,6 +58,16 @@ export function lockDirectory(dir: string): DirectoryLock {
   };
 }
 
+/** Like `lockDirectory`, but returns `undefined` if another owner has the lock. */
+export function tryLockDirectory(dir: string): DirectoryLock | undefined {
+  try {
+    return lockDirectory(dir);
+  } catch (error) {
+    if (hasResultCode((error as Error).cause, "BUSY")) return undefined;
+    throw error;
+  }
+}
+
 /** Whether another owner has the lock of `dir`. It creates nothing, but holds a free lock for a moment. */
 export function isDirectoryLocked(dir: string): boolean {
   try {

@@ -15,10 +15,11 @@ test("a replica's writer stores -0 as the integer 0, however it is bound", (t) =
   });
   t.after(() => database.close());
   t.after(() => scratch.end());
-  database.prepare("INSERT INTO refunds VALUES (1, ?, ?)").run(-1, -0);
-  database.prepare("INSERT INTO refunds VALUES (2, $at, $amount)").run({ at: -1, amount: -0 });
+  database.exec("CREATE TABLE pairs (id INTEGER PRIMARY KEY, at INTEGER, amount INTEGER) STRICT");
+  database.prepare("INSERT INTO pairs VALUES (1, ?, ?)").run(-1, -0);
+  database.prepare("INSERT INTO pairs VALUES (2, $at, $amount)").run({ at: -1, amount: -0 });
   assert.deepEqual(
-    prepareArrays(database, "SELECT * FROM refunds").all(),
+    prepareArrays(database, "SELECT * FROM pairs").all(),
     [1, 2].map((position) => [position, -1, 0]),
   );
   database.exec("CREATE TEMP TABLE sums (amount ANY) STRICT");

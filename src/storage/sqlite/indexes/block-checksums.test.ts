@@ -49,22 +49,12 @@ test("a flipped bit in any entry is reported by the check, by a search for that 
   await fc.assert(property);
 });
 
-test("a block that an older program writes under a deleted block's id inherits no checksum", () => {
-  const database = memoryDatabase(allTablesSql);
-  const writer = runWriter(database, "order");
-  writer.put(7, 0);
-  writer.end();
-  database.exec("DELETE FROM order_blocks; INSERT INTO order_blocks VALUES (1, 1, 0, 0, zeroblob(8))");
-  assert.equal(hasDamagedBlock(database, "order"), false);
-  database.close();
-});
-
 test("the check reaches the last block of a large run, and ignores obsolete runs", () => {
   const database = memoryDatabase(allTablesSql);
   const writer = runWriter(database, "order");
   for (let number = 0; number < 130_000; number++) writer.put(number, number);
   writer.end();
-  database.exec("UPDATE order_checksums SET checksum = checksum + 1 WHERE id = 260");
+  database.exec("UPDATE order_blocks SET checksum = checksum + 1 WHERE id = 260");
   assert.equal(hasDamagedBlock(database, "order"), true);
   database.exec("UPDATE order_runs SET live = 0");
   assert.equal(hasDamagedBlock(database, "order"), false);

@@ -12,18 +12,17 @@ import { readInRanges } from "../tables/tables.ts";
 export interface StoredBlock {
   readonly id: number;
   readonly entries: Uint8Array;
-  /** The CRC-32 of `entries`. A block that an older program wrote has none, and is taken as intact. */
-  readonly checksum: number | null;
+  /** The CRC-32 of `entries`. */
+  readonly checksum: number;
 }
 
 /** The beginning of a query whose rows are `StoredBlock`s. */
 export const selectBlocksSql = (index: RunIndex): string =>
-  `SELECT id, entries, checksum FROM ${index}_blocks LEFT JOIN ${index}_checksums USING (id)`;
+  `SELECT id, entries, checksum FROM ${index}_blocks`;
 
 export const blockChecksum = (entries: Uint8Array): number => crc32(entries);
 
-const isDamaged = ({ entries, checksum }: StoredBlock): boolean =>
-  checksum !== null && checksum !== blockChecksum(entries);
+const isDamaged = ({ entries, checksum }: StoredBlock): boolean => checksum !== blockChecksum(entries);
 
 /** The error that SQLite throws for its own damaged indexes. Unless it is caught, the store treats the file as damaged. */
 export const blockDamage = (problem: string): Error =>
@@ -53,7 +52,7 @@ export function hasDamagedBlock(
   pace: () => void = () => {},
   isWrong: (block: KeyedBlock) => boolean = isDamaged,
 ): boolean {
-  const live = `(SELECT * FROM ${index}_blocks LEFT JOIN ${index}_checksums USING (id) WHERE +run IN (SELECT id FROM ${index}_runs WHERE live = 1))`;
+  const live = `(SELECT * FROM ${index}_blocks WHERE +run IN (SELECT id FROM ${index}_runs WHERE live = 1))`;
   for (const block of readInRanges(database, live, "id", [0, Number.MAX_SAFE_INTEGER])) {
     pace();
     if (isWrong(block as KeyedBlock)) return true;

@@ -5,7 +5,6 @@ import { logIndex, term } from "../../../lib/units.ts";
 import { findAllOrders } from "../../store/all-pages.test-support.ts";
 import type { Store } from "../../store/port.ts";
 import { sampleRows } from "../../store/sample-entries.test-support.ts";
-import { executeSql } from "../databases.test-support.ts";
 import { Scratch } from "../scratch.test-support.ts";
 
 const scratch = new Scratch();
@@ -16,7 +15,7 @@ const [start, hour, year] = [1_700_000_000_000, 3_600_000, 365 * 86_400_000];
 const clockErrorAtEntry = (entry: number): number =>
   [0, 0, year, 0, -year, 0, -hour, 0][Math.floor(entry / 25)] ?? 0;
 
-test("a search by time finds all orders after the clock was set back, even in an old database that does not record clock changes", async () => {
+test("a search by time finds all orders after the clock was set back, also after a restart", async () => {
   const store = await scratch.open();
   const entries = sampleRows();
   const times: number[] = [];
@@ -41,6 +40,5 @@ test("a search by time finds all orders after the clock was set back, even in an
   };
   await assertFound(store);
   await store.close();
-  executeSql(scratch.file, "DROP TABLE clock_steps");
   await assertFound(await scratch.open());
 });

@@ -37,17 +37,6 @@ export function clockStepWriter(database: DatabaseSync): RowWriter<OrderRow> {
   };
 }
 
-/**
- * Fills `clock_steps` for orders that were written by an older program, which did not maintain that table. This scans
- * all orders.
- */
-export function backfillClockSteps(database: DatabaseSync): void {
-  database.exec(
-    `INSERT OR IGNORE INTO clock_steps SELECT later.number FROM orders
-     JOIN orders AS later ON later.number = orders.number + 1 WHERE orders.at - later.at >= ${backwardStepMsMin}`,
-  );
-}
-
 /** A range of order numbers. Both bounds are exclusive. */
 interface NumberRange {
   readonly after: number;

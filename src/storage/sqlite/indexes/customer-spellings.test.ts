@@ -5,7 +5,6 @@ import { byDepth } from "../../../lib/depth.test-support.ts";
 import { logIndex, term } from "../../../lib/units.ts";
 import { findAllOrders } from "../../store/all-pages.test-support.ts";
 import type { Store } from "../../store/port.ts";
-import { executeSql } from "../databases.test-support.ts";
 import { Scratch } from "../scratch.test-support.ts";
 
 const scratch = new Scratch();
@@ -30,7 +29,7 @@ async function assertFoundInAnySpelling(store: Store): Promise<void> {
 }
 
 for (const rules of byDepth([4], [1, 4])) {
-  test(`a customer's orders are found under any spelling of their email address, even in an older database file (rules version ${rules})`, async () => {
+  test(`a customer's orders are found under any spelling of their email address, also after a restart (rules version ${rules})`, async () => {
     const store = await scratch.open();
     const orders = customerSpellings.map((customer, i) => ({
       ...order(idempotencyKeyId(i), "buy", named("Rope", 1)),
@@ -42,7 +41,6 @@ for (const rules of byDepth([4], [1, 4])) {
     await store.flush();
     await assertFoundInAnySpelling(store);
     await store.close();
-    executeSql(scratch.file, "DROP TABLE customer_spellings");
     await assertFoundInAnySpelling(await scratch.open());
   });
 }

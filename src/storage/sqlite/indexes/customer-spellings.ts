@@ -7,8 +7,6 @@ import type { DatabaseSync } from "node:sqlite";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { hashOfText } from "./order-hashes.ts";
 
-const insertSpellingSql = "INSERT OR IGNORE INTO customer_spellings";
-
 /** The hash of the customer's normalised name, or `null` if the name is already normalised. */
 function normalisedHashIfDifferent(customer: string): number | null {
   const key = customerKey(customer);
@@ -16,7 +14,7 @@ function normalisedHashIfDifferent(customer: string): number | null {
 }
 
 export function spellingWriter(database: DatabaseSync): (customer: string, order: number) => void {
-  const add = database.prepare(`${insertSpellingSql} VALUES (?, ?)`);
+  const add = database.prepare("INSERT OR IGNORE INTO customer_spellings VALUES (?, ?)");
   return (customer, order) => {
     const hash = normalisedHashIfDifferent(customer);
     if (hash !== null) add.run(hash, order);
@@ -27,17 +25,4 @@ export function spellingWriter(database: DatabaseSync): (customer: string, order
 export function spellingRemover(database: DatabaseSync): (customer: string, order: number) => void {
   const remove = database.prepare("DELETE FROM customer_spellings WHERE hash = +? AND number = +?");
   return (customer, order) => remove.run(normalisedHashIfDifferent(customer), order);
-}
-
-/**
- * Fills `customer_spellings` for orders that were written by an older program, which did not maintain that table. This
- * scans all orders.
- */
-export function backfillCustomerSpellings(database: DatabaseSync): void {
-  database.function("hash_if_misspelled", (customer) => normalisedHashIfDifferent(String(customer)));
-  // The hash is NULL if the customer's name is already in normalised form. `INSERT OR IGNORE` skips those orders, which
-  // need no row.
-  database.exec(
-    `${insertSpellingSql} SELECT hash_if_misspelled(customer), number FROM orders WHERE customer IS NOT NULL`,
-  );
 }

@@ -7,7 +7,7 @@ import type { DatabaseSync } from "node:sqlite";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { type FulfillmentState, fulfillmentStateOf } from "../../../market/changes/order-units.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
-import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "../tables/columns.ts";
+import { type OrderStateColumns, orderStateFromColumns } from "../tables/columns.ts";
 import { orderChangesLoader } from "../tables/order-changes.ts";
 import { prepareColumn } from "../tables/statements.ts";
 import type { StateBounds } from "../tables/tables.ts";
@@ -25,7 +25,7 @@ export interface FulfillmentWriter {
 export function fulfillmentWriter(database: DatabaseSync): FulfillmentWriter {
   const put = database.prepare("REPLACE INTO order_fulfillment VALUES (?, ?, ?)");
   const select = database.prepare(
-    `SELECT * FROM order_fulfillment CROSS JOIN order_states USING (number) ${joinOrderDetailsSql} WHERE number = +?`,
+    "SELECT * FROM order_fulfillment CROSS JOIN order_states USING (number) WHERE number = +?",
   );
   const hasChanges = database.prepare(
     ["cancellations", "returns", "order_events"]

@@ -1,7 +1,7 @@
 /**
  * Verifies the indexes for a scrub. Their blocks must be sorted, and have the right checksums. The indexes of keys
- * (key-finder.ts) must also find every stored reply, and every hold that has ended since the file got the format
- * `keyRuns`. That reveals damage which no checksum covers, such as a lost run.
+ * (key-finder.ts) must also find every stored reply, and every hold that has ended. That reveals damage which no
+ * checksum covers, such as a lost run.
  */
 import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../../app/schema.ts";
@@ -34,7 +34,7 @@ const keyIndexes: readonly KeyIndex[] = [
   {
     name: "journal",
     table: "journal",
-    // A hold's change that is stored as text is older than the runs, and the legacy index may rightly lack it.
+    // Only the changes of holds have keys, and those are stored in binary.
     column: "iif(typeof(entries) = 'blob', entries, NULL)",
     keysIn: (bytes) =>
       fromColumn(journalEntries, bytes).map((change) => schema.kindOfChange(change).key?.(change)),
@@ -64,7 +64,7 @@ export function indexProblems(
     .map((index) => `an index block in ${index}_blocks is out of order`);
 }
 
-/** No checksum covers a block's `hash` and `place`, or the entries that an older program wrote. */
+/** No checksum covers a block's `hash` and `place`. */
 function isOutOfOrder({ entries, hash, place }: KeyedBlock): boolean {
   const block = blockView(entries);
   for (let at = 1; at < entries.length / entryBytes; at++)

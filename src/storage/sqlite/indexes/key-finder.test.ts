@@ -12,15 +12,15 @@ import type { Store } from "../../store/port.ts";
 import { snapshotState } from "../../store/snapshot-state.ts";
 import { executeSql, openDatabase } from "../databases.test-support.ts";
 import { StoreDamage } from "../file/damage.ts";
-import { openFromOtherProcess } from "../file/database.ts";
 import { Scratch } from "../scratch.test-support.ts";
 import { selectValue } from "../tables/statements.ts";
+import { blockChecksum } from "./block-checksums.ts";
 import { indexProblems } from "./index-problems.ts";
 
 /** Many keys share the words that the indexes store, and half of those words are negative as signed integers. */
 const keyOf = (n: number): Hash128 => [((n % 7) * 0x2468_ace1) >>> 0, n, 0, ((n % 5) * 0x3579_bdf1) >>> 0];
 
-/** Entries that each hold and release a unit. The market adopts the rules with runs of keys halfway. */
+/** Entries that each hold and release a unit. The market adopts newer rules halfway. */
 function sampleHistory(count: number): readonly RowChanges[] {
   const shop = new Shop();
   const id = (n: number) => ({ kind: "client", key: keyOf(n), earlier: [] }) as const;
@@ -64,7 +64,7 @@ async function assertFindsSameKeys(store: Store, entries: number): Promise<void>
 
 async function beginCopy(store: Store, entries: number) {
   const snapshot = await (await modelAfter(entries)).openSnapshot();
-  return [snapshot, await store.beginCopy(snapshotState(snapshot).counters.rules)] as const;
+  return [snapshot, await store.beginCopy()] as const;
 }
 
 function openScratch(t: TestContext): Scratch {
@@ -74,35 +74,24 @@ function openScratch(t: TestContext): Scratch {
   return scratch;
 }
 
-test("keys are found before, across and after the upgrade to runs of keys, which stops writing the SQL indexes", async (t) => {
+test("keys are found under old and new rules, and after a restart", async (t) => {
   const scratch = openScratch(t);
   const store = await scratch.open();
-  const inspect = () => {
-    const database = openDatabase(scratch.file, { readOnly: true });
-    const count = (table: string) => selectValue(database, `SELECT count(*) FROM ${table}`);
-    assert.equal(selectValue(database, "PRAGMA integrity_check"), "ok");
-    const found = [selectValue(database, "PRAGMA user_version"), count("answer_keys"), count("journal_keys")];
-    database.close();
-    return found;
-  };
   await assertFindsSameKeys(await append(store, 0, 30), 30);
-  assert.deepEqual(inspect(), [5, 60, 30]);
   await assertFindsSameKeys(await append(store, 30, 45), 45);
   await store.close();
   await assertFindsSameKeys(await append(await scratch.open(), 45, 60), 60);
-  assert.deepEqual(inspect(), [6, 60, 30]);
 });
 
 for (const [what, damage] of [
   [
-    "blocks without checksums are altered",
-    "DELETE FROM answer_checksums; UPDATE answer_blocks SET entries = zeroblob(length(entries))",
+    "blocks are altered together with their checksums",
+    `UPDATE answer_blocks SET entries = zeroblob(8), checksum = ${blockChecksum(new Uint8Array(8))}`,
   ],
   [
     "the newest run of an unsealed file is lost",
     "DELETE FROM state_seal; DELETE FROM answer_runs WHERE first = (SELECT max(first) FROM answer_runs)",
   ],
-  ["the frozen index lacks a key", "DELETE FROM answer_keys WHERE position = 7"],
 ] as const)
   test(`the digest names the first reply that its key no longer finds if ${what}`, async (t) => {
     const scratch = openScratch(t);
@@ -118,7 +107,7 @@ for (const [what, damage] of [
   });
 
 for (const blocks of ["answer_blocks", "journal_blocks"])
-  test(`every flipped bit in ${blocks} without checksums is noticed, and none makes the search endless`, async (t) => {
+  test(`every flipped bit in ${blocks} is noticed even if the checksum matches, and none makes the search endless`, async (t) => {
     const scratch = openScratch(t);
     await (await append(await scratch.open(), 0, 32)).close();
     const database = openDatabase(scratch.file);
@@ -126,10 +115,12 @@ for (const blocks of ["answer_blocks", "journal_blocks"])
     const block = Buffer.from(selectValue(database, `SELECT entries FROM ${blocks} ${newest}`) as Uint8Array);
     const check = () => assert.deepEqual(indexProblems(database, 1_000), [], "a key is lost");
     check();
-    database.exec("BEGIN; DELETE FROM answer_checksums; DELETE FROM journal_checksums");
+    database.exec("BEGIN");
     for (let bit = 0; bit < 8 * block.length; bit++) {
       const flipped = block.map((byte, i) => (i === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
-      database.prepare(`UPDATE ${blocks} SET entries = ? ${newest}`).run(flipped);
+      database
+        .prepare(`UPDATE ${blocks} SET entries = ?, checksum = ? ${newest}`)
+        .run(flipped, blockChecksum(flipped));
       assert.throws(check, /a key is lost|out of order/, `bit ${bit}`);
     }
     database.close();
@@ -151,25 +142,7 @@ test("a search for a hold reports a damaged block instead of missing the hold's 
   assert.ok(scratch.failures[0] instanceof StoreDamage);
 });
 
-test("a file without the tables of checksums can be read, and its new blocks get checksums", async (t) => {
-  const scratch = openScratch(t);
-  await (await append(await scratch.open(), 0, 35)).close();
-  for (const index of ["order", "answer", "journal"])
-    executeSql(scratch.file, `DROP TRIGGER ${index}_block_deleted; DROP TABLE ${index}_checksums`);
-  const reader = openFromOtherProcess(scratch.file);
-  assert.deepEqual(indexProblems(reader, 1_000), []);
-  await assertFindsSameKeys(await append(await scratch.open(), 35, 60), 60);
-  assert.equal(
-    selectValue(
-      reader,
-      "SELECT min(checksum IS NOT NULL) FROM journal_blocks LEFT JOIN main.journal_checksums USING (id)",
-    ),
-    1,
-  );
-  reader.close();
-});
-
-test("an expired key that is used again after the upgrade gets its newer reply", async (t) => {
+test("an expired key that is used again gets its newer reply", async (t) => {
   const store = await append(await openScratch(t).open(), 0, 31);
   const [old] = await store.answers([keyOf(3)]);
   assert.ok(old !== undefined);
@@ -180,7 +153,7 @@ test("an expired key that is used again after the upgrade gets its newer reply",
   assert.deepEqual(await store.answers([keyOf(3)]), [again]);
 });
 
-test("keys of a copy that was discarded after the upgrade are not found, and those of the next copy are", async (t) => {
+test("keys of a copy that was discarded are not found, and those of the next copy are", async (t) => {
   const store = await append(await openScratch(t).open(), 0, 10);
   const first = await beginCopy(store, 28);
   while (await copyNextRange(...first, 300));

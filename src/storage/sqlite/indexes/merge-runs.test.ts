@@ -9,6 +9,7 @@ import { StoreDamage } from "../file/damage.ts";
 import { toStoreFailure } from "../file/file-failure.ts";
 import { allTablesSql } from "../tables/sql-schema.ts";
 import { prepareArrays, selectValue, transactional } from "../tables/statements.ts";
+import { blockChecksum } from "./block-checksums.ts";
 import { orderFinder } from "./order-finder.ts";
 import { forEachIndexHash } from "./order-hashes.ts";
 import { runWriter } from "./run-writer.ts";
@@ -178,7 +179,7 @@ describe("an index of positions, which jump at a restore", () => {
   });
 });
 
-it("a merge over a flipped bit in a block without a checksum reports damage, or loses at most the entry with that bit", () => {
+it("a merge over a flipped bit in a block whose checksum matches reports damage, or loses at most the entry with that bit", () => {
   const database = memoryDatabase(allTablesSql);
   const [live, search] = [liveRunsReader(database, "answer"), runSearcher(database, "answer")];
   const hashes = Array.from({ length: 520 }, (_, n) => Math.imul(n + 1, 0x9e37_79b1) >>> 0);
@@ -188,7 +189,6 @@ it("a merge over a flipped bit in a block without a checksum reports damage, or 
     writer.end();
   };
   writeRun(0, 501);
-  database.exec("DELETE FROM answer_checksums");
   const blocks = prepareArrays(database, "SELECT id, entries FROM answer_blocks").all() as [
     number,
     Uint8Array,
@@ -199,7 +199,9 @@ it("a merge over a flipped bit in a block without a checksum reports damage, or 
       for (let bit = 64 * entry; bit < 64 * (entry + 1); bit++) {
         database.exec("BEGIN");
         const flipped = block.map((byte, i) => (i === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
-        database.prepare("UPDATE answer_blocks SET entries = ? WHERE id = ?").run(flipped, id);
+        database
+          .prepare("UPDATE answer_blocks SET entries = ?, checksum = ? WHERE id = ?")
+          .run(flipped, blockChecksum(flipped), id);
         try {
           writeRun(501, hashes.length);
           const runs = live();

@@ -89,7 +89,7 @@ class RunCursor {
       this.hash = entryHashAt(this.#block, this.#nextEntryIndex);
       this.place = entryPlaceAt(this.#block, this.#nextEntryIndex) + this.#placeOffset;
       this.#nextEntryIndex++;
-      // The block may have no checksum. In the merged run, one entry out of order would hide all entries behind it.
+      // No checksum covers the order of blocks. In the merged run, one entry out of order would hide all entries behind it.
       if ((this.hash - hash || this.place - place) <= 0) throw blockDamage("is out of order");
       // Skip the entries of rows that were removed while copying another replica's state (see `trimRuns`).
     } while (this.place - this.#placeOffset >= this.run.next - this.run.first);

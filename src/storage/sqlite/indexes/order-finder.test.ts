@@ -9,13 +9,12 @@ import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
 import { appendEntryRange, sampleRows } from "../../store/sample-entries.test-support.ts";
-import { openDatabase } from "../databases.test-support.ts";
 import { openForReading } from "../file/database.ts";
 import { Scratch } from "../scratch.test-support.ts";
 import { selectValue } from "../tables/statements.ts";
 import { orderFinder } from "./order-finder.ts";
 
-/** Yields the sample entries with rules version 1, so that the database file stays in its first format. */
+/** Yields the sample entries with rules version 1. */
 function* withRulesVersion1(entries: Iterator<RowChanges, never>): Generator<RowChanges, never> {
   for (;;) {
     const { value } = entries.next();
@@ -63,13 +62,6 @@ describe("the order finder", () => {
     }
   }
 
-  function formatOf(): unknown {
-    const database = openDatabase(scratch.file, { readOnly: true });
-    const format = selectValue(database, "PRAGMA user_version");
-    database.close();
-    return format;
-  }
-
   it("the order finder returns all orders of an item, customer or reference within a range of numbers, newest first", async () => {
     const [store, model] = [await scratch.open(), openMemoryStore()];
     appendEntryRange(sampleRows(), 0, 300, [store, model]);
@@ -78,20 +70,18 @@ describe("the order finder", () => {
   });
 
   longTest(
-    "orders are found in a database of format 3, both before and after it is upgraded to format 6",
+    "orders are found under the first rules, and after the market has adopted newer ones",
     async () => {
       const [store, model] = [await scratch.open(), openMemoryStore()];
       const entries = sampleRows();
       appendEntryRange(withRulesVersion1(entries), 0, 100, [store, model]);
       await store.flush();
-      assert.equal(formatOf(), 3);
       await assertIndexesMatchModel(model);
       const ofCustomer = { customer: "customer 1", limit: 1_000 };
       assert.deepEqual(await findAllOrders(store, ofCustomer), await findAllOrders(model, ofCustomer));
       for (let from = 100; from < 300; from += 50) {
         appendEntryRange(entries, from, from + 50, [store, model]);
         await store.flush();
-        assert.equal(formatOf(), 6);
         await assertIndexesMatchModel(model);
         for (const filter of [{ customer: "customer 1" }, { reference: "reference 2" }, { item: 2 }]) {
           const limited = { ...filter, limit: 1_000 };
@@ -102,32 +92,7 @@ describe("the order finder", () => {
   );
 
   longTest(
-    "orders are found in a database of format 4, both before and after it is upgraded to format 6",
-    async () => {
-      const model = openMemoryStore();
-      const entries = sampleRows();
-      let store = await scratch.open();
-      appendEntryRange(withRulesVersion1(entries), 0, 100, [store, model]);
-      await store.close();
-      const database = openDatabase(scratch.file);
-      database.exec(
-        "DROP TABLE order_runs; DROP TABLE order_blocks; DROP VIEW customer_orders; DROP VIEW reference_orders",
-      );
-      database.exec("DELETE FROM state_seal; INSERT INTO rules VALUES (1, 2, 0); PRAGMA user_version = 4");
-      database.close();
-      store = await scratch.open();
-      assert.equal(formatOf(), 4);
-      await assertIndexesMatchModel(model);
-      appendEntryRange(entries, 100, 200, [store, model]);
-      await store.flush();
-      assert.equal(formatOf(), 6);
-      await assertIndexesMatchModel(model);
-      assert.deepEqual((await store.digest()).problems, []);
-    },
-  );
-
-  longTest(
-    "orders copied from another replica are indexed, whether the database was empty or held orders in the oldest format",
+    "orders copied from another replica are indexed, whether the database was empty or held orders of the first rules",
     async () => {
       for (const had of [0, 40]) {
         await scratch.end();
@@ -138,7 +103,6 @@ describe("the order finder", () => {
         await store.flush();
         appendEntryRange(entries, had, 200, [source]);
         await copyWholeSnapshot(await source.openSnapshot(), await store.beginCopy());
-        assert.equal(formatOf(), 5);
         await assertIndexesMatchModel(source);
         appendEntryRange(entries, 200, 300, [store, source]);
         await store.flush();

@@ -9,7 +9,6 @@ import type { DatabaseSync } from "node:sqlite";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { prepareColumn, transactional } from "../tables/statements.ts";
-import { itemOrdersReader } from "./item-orders.ts";
 import { hashOfItem, hashOfText } from "./order-hashes.ts";
 import { liveRunsReader, runSearcher } from "./sorted-runs.ts";
 
@@ -28,27 +27,15 @@ export const numbersPerChunk = 100;
 type ReadChunk<Value> = (value: Value, after: number, before: number) => OrderNumber[];
 
 export function orderFinder(database: DatabaseSync): OrderFinder {
-  const inRuns = indexRunsReader(database);
-  const finder = <Value>(hashOf: (value: Value) => number, earlier: FindOrders<Value>): FindOrders<Value> =>
-    function* (value, after, before) {
-      let next = before;
-      for (const number of iterateInChunks(inRuns)(hashOf(value), after, before)) {
-        yield number;
-        next = number;
-      }
-      // Continue in the index tables of the earlier file format. Their orders are all older than those in the current
-      // index.
-      yield* earlier(value, after, next);
-    };
-  const spelledAs = finder((text) => hashOfText("customer", text), legacyOrderFinder(database, "customer"));
+  const ofHash = iterateInChunks(indexRunsReader(database));
   const spelledOtherwise = unnormalisedCustomerFinder(database);
   return {
-    ofItem: finder(hashOfItem, itemOrdersReader(database)),
-    ofCustomer: (customer, after, before) => {
+    ofItem: (item, ...range) => ofHash(hashOfItem(item), ...range),
+    ofCustomer: (customer, ...range) => {
       const key = customerKey(customer);
-      return mergeDescending(spelledAs(key, after, before), spelledOtherwise(key, after, before));
+      return mergeDescending(ofHash(hashOfText("customer", key), ...range), spelledOtherwise(key, ...range));
     },
-    ofReference: finder((text) => hashOfText("reference", text), legacyOrderFinder(database, "reference")),
+    ofReference: (reference, ...range) => ofHash(hashOfText("reference", reference), ...range),
   };
 }
 
@@ -62,19 +49,6 @@ export function iterateInChunks<Value>(read: ReadChunk<Value>): FindOrders<Value
       next = last;
     }
   };
-}
-
-/**
- * Finds orders by customer or reference in the legacy index tables, which cover the orders from before the file's
- * format was upgraded (see sql-schema.ts).
- */
-function legacyOrderFinder(database: DatabaseSync, column: "customer" | "reference"): FindOrders<string> {
-  const select = prepareColumn(
-    database,
-    `SELECT number FROM ${column}_orders WHERE ${column} = +? AND number > +? AND number < +? ` +
-      `ORDER BY number DESC LIMIT ${numbersPerChunk}`,
-  );
-  return iterateInChunks((value, after, before) => select.all(value, after, before) as OrderNumber[]);
 }
 
 /**

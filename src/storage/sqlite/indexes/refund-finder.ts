@@ -7,7 +7,7 @@ const eventsPerStep = 256;
 
 type FindOrders = (after: number, before: number) => Iterable<number>;
 
-/** Negative refunds lead to all debts: only a reversal opens one, and every release stores that as a negative refund. */
+/** Negative refunds lead to all debts: only a reversal opens one, which is stored as a negative refund. */
 export function negativeRefundFinder(database: DatabaseSync): FindOrders {
   const select = prepareColumn<number[], number>(
     database,

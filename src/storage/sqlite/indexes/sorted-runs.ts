@@ -99,7 +99,7 @@ export function runSearcher(database: DatabaseSync, index: RunIndex): SearchRuns
       const stored = blockUpTo.get(run.id, hash, upTo);
       if (stored === undefined) return;
       const block = blockView(verifiedEntries(stored));
-      // The loop would otherwise select a damaged block without a checksum for ever.
+      // No checksum covers the columns `hash` and `place`. If they are damaged, the loop would select this block for ever.
       if ((entryHashAt(block, 0) - hash || entryPlaceAt(block, 0) - upTo) > 0)
         throw blockDamage("is out of order");
       for (let at = lastEntryUpTo(block, hash, upTo); at >= 0; at--) {
@@ -148,9 +148,8 @@ export interface BlockWriter {
 
 export function blockWriter(database: DatabaseSync, index: RunIndex): BlockWriter {
   const insert = database.prepare(
-    `INSERT INTO ${index}_blocks (run, hash, place, entries) VALUES (?, ?, ?, ?)`,
+    `INSERT INTO ${index}_blocks (run, hash, place, checksum, entries) VALUES (?, ?, ?, ?, ?)`,
   );
-  const insertChecksum = database.prepare(`INSERT INTO ${index}_checksums VALUES (?, ?)`);
   const block = Buffer.alloc(entriesPerBlock * entryBytes);
   const view = blockView(block);
   let of = 0;
@@ -158,8 +157,7 @@ export function blockWriter(database: DatabaseSync, index: RunIndex): BlockWrite
   const end = (): void => {
     if (length === 0) return;
     const entries = block.subarray(0, length);
-    const { lastInsertRowid } = insert.run(of, entryHashAt(view, 0), entryPlaceAt(view, 0), entries);
-    insertChecksum.run(lastInsertRowid, blockChecksum(entries));
+    insert.run(of, entryHashAt(view, 0), entryPlaceAt(view, 0), blockChecksum(entries), entries);
     length = 0;
   };
   return {

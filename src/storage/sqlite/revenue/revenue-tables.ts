@@ -1,18 +1,14 @@
 /**
  * The tables of precomputed revenue sums (market/revenue/revenue-sums.ts). The sums are derived from orders, returns
- * and cancellations, and are not part of the state, its hash or its copies. `sales_mark` holds the *mark*: how far each
- * of those source tables has been summed. The summed columns of existing rows never change, so the sums stay right
- * whichever version of Bazaar writes the file next.
+ * and cancellations, and are not part of the state, its hash or its copies. `revenue_mark` holds the *mark*: how far each
+ * of those source tables has been summed. The summed columns of existing rows never change.
  *
  * `sales_totals` has a row for each quarter of an hour. `item_sales` has the sums by item, for quarters of an hour and
  * for longer time spans, so that a report over years reads few rows. One span's sums may be split over several rows,
  * called pieces, which add up. So new sums are simply appended, and a span's pieces are merged only when there are too
  * many.
  *
- * `cash_totals` has the adjustments and refunds of each quarter of an hour, and `cash_mark` repeats the mark. Version
- * 0.3 maintains neither table, and versions up to 0.5 do not maintain `tax_sums` and `tax_sums_mark`. So if the three
- * marks differ, all stored sums are discarded, and all rows are summed again. Older files also have the tables
- * `tax_totals` and `tax_mark`. Nothing reads them.
+ * `cash_totals` has the adjustments and refunds of each quarter of an hour, and `tax_sums` its taxes.
  */
 
 import type { DatabaseSync } from "node:sqlite";
@@ -98,7 +94,7 @@ export interface StoredRevenue {
 
 export function storedRevenueReader(database: DatabaseSync): StoredRevenue {
   const mark = database.prepare(
-    "SELECT next_order AS nextOrder, returns, cancellations, refunds FROM sales_mark NATURAL JOIN cash_mark NATURAL JOIN tax_sums_mark",
+    "SELECT next_order AS nextOrder, returns, cancellations, refunds FROM revenue_mark",
   );
   const cash = prepareArrays(database, "SELECT * FROM cash_totals WHERE quarter >= +? AND quarter < +?");
   const taxes = prepareArrays(database, "SELECT * FROM tax_sums WHERE quarter >= +? AND quarter < +?");
@@ -144,11 +140,9 @@ export function storedRevenueReader(database: DatabaseSync): StoredRevenue {
  */
 export function revenueAdder(database: DatabaseSync): (sums: RevenueSums, mark: RevenueWatermark) => void {
   const setMark = database.prepare(
-    "REPLACE INTO sales_mark VALUES (1, $nextOrder, $returns, $cancellations)",
+    "REPLACE INTO revenue_mark VALUES (1, $nextOrder, $returns, $cancellations, $refunds)",
   );
-  const setCashMark = database.prepare("REPLACE INTO cash_mark SELECT *, ? FROM sales_mark");
   const setCash = database.prepare("REPLACE INTO cash_totals VALUES (?, ?)");
-  const setTaxMark = database.prepare("REPLACE INTO tax_sums_mark SELECT * FROM cash_mark");
   const getTax = prepareArrays(
     database,
     "SELECT * FROM tax_sums WHERE quarter = +? AND label = +? AND included = +?",
@@ -220,9 +214,6 @@ export function revenueAdder(database: DatabaseSync): (sums: RevenueSums, mark: 
       }
       for (const { span, piece } of spans) addToSpan(level, span, piece);
     }
-    const { refunds, ...salesMark } = mark;
-    setMark.run(salesMark);
-    setCashMark.run(refunds);
-    setTaxMark.run();
+    setMark.run({ ...mark });
   };
 }

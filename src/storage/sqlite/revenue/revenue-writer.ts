@@ -2,8 +2,8 @@
  * Keeps the stored revenue sums nearly up to date. New orders are summed in memory as they are written, and those sums
  * are stored only now and then.
  *
- * The stored sums can miss rows after a crash, after an older version has run, or after the database was copied from
- * another replica. The missing rows are then read from the database in small batches.
+ * The stored sums can miss rows after a crash, or after the database was copied from another replica. The missing rows
+ * are then read from the database in small batches.
  */
 import type { DatabaseSync } from "node:sqlite";
 import type { OrderRow } from "../../../market/tables/rows.ts";

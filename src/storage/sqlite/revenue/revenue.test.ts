@@ -181,7 +181,7 @@ function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): Reve
 
 const noOpRevenueWriter: RevenueWriter = { add() {}, step() {}, isBehind: false };
 
-test("a revenue report equals a plain sum over all orders, despite clock jumps, restarts, state copies and version downgrades", async () => {
+test("a revenue report equals a plain sum over all orders, despite clock jumps, restarts and state copies", async () => {
   const check = (seed: number, quartersPerJump: number, stored: number): void => {
     const random = seededRandom(seed + 1);
     const entries = randomEntries(seed, { entries: 70, quartersPerJump, linesMax: 3 });
@@ -210,10 +210,8 @@ test("a revenue report equals a plain sum over all orders, despite clock jumps, 
       program.write(group.seal());
       if (random() < 0.5) program.revenue.step();
       if (random() < 0.05) {
-        // Simulate a run of Bazaar 0.3, which updates the sales sums but not the cash totals, so that those fall
-        // behind.
-        if (random() < 0.5)
-          database.exec("UPDATE cash_mark SET next_order = next_order - 1; DELETE FROM cash_totals");
+        // Without their mark, the stored sums must be discarded.
+        if (random() < 0.5) database.exec("DELETE FROM revenue_mark; DELETE FROM cash_totals");
         program = restart();
       }
       if (random() < 0.15) checkThrough(i + 1);
@@ -240,7 +238,7 @@ test("a revenue report equals a plain sum over all orders, despite clock jumps, 
   });
 });
 
-test("the revenue report's tax totals are correct even after an older Bazaar, which does not maintain them, has written to the database", async () => {
+test("the revenue report's tax totals are correct even after the stored sums have lost their mark", async () => {
   const entries = randomEntries(1, { entries: 120, quartersPerJump: 3, linesMax: 3, hasTaxes: true });
   const bounds = [0, firstQuarter + 3, firstQuarter + 9, 2 * firstQuarter];
   const [model, database] = [openMemoryStore(), writeZeroUnsigned(memoryDatabase(allTablesSql))];
@@ -254,9 +252,8 @@ test("the revenue report's tax totals are correct even after an older Bazaar, wh
     write(group.seal());
     model.append(logIndex(i + 1), term(1), rows);
     if (i % 10 !== 9) continue;
-    if (i === 29) database.exec("DELETE FROM tax_sums_mark; DELETE FROM tax_sums");
-    if (i === 59)
-      database.exec("UPDATE tax_sums_mark SET refunds = refunds - 1; UPDATE tax_sums SET refunded_minor = 1");
+    if (i === 29) database.exec("DELETE FROM revenue_mark; DELETE FROM tax_sums");
+    if (i === 59) database.exec("DELETE FROM revenue_mark; UPDATE tax_sums SET refunded_minor = 1");
     revenueWriter(database, { stored: 0, step: 400 }).step();
     await model.flush();
     assert.deepEqual(report(bounds), await model.revenue(bounds));
@@ -291,7 +288,7 @@ test("after a store copies another store's state, its revenue reports are unavai
   await store.flush();
   const file = openDatabase(scratch.file, { readOnly: true });
   // Wait until the background summing reaches the cancellations, which it does last.
-  const hasSteps = file.prepare("SELECT 1 FROM sales_mark WHERE cancellations > 0");
+  const hasSteps = file.prepare("SELECT 1 FROM revenue_mark WHERE cancellations > 0");
   while (hasSteps.get() === undefined) await setTimeout(10);
   file.close();
   for (const each of [store, model])

@@ -17,7 +17,6 @@ import { countParts } from "../../../market/tables/order-line.ts";
 import type { OrderRow, OrderState } from "../../../market/tables/rows.ts";
 import {
   type JournalColumns,
-  joinOrderDetailsSql,
   journalFromColumns,
   type OrderStateColumns,
   orderStateFromColumns,
@@ -116,9 +115,9 @@ export function createRevenueSummer(
   end?: RevenueWatermark,
 ): (unsummed: UnsummedRevenue, workMax: number) => boolean {
   const state = database.prepare("SELECT next_order AS nextOrder, position FROM state");
-  const selectOrders = `SELECT side, at, lines, number, total_minor, details FROM orders ${joinOrderDetailsSql} WHERE`;
+  const selectOrders = "SELECT side, at, lines, number, total_minor, details FROM orders WHERE";
   const orders = prepareArrays(database, `${selectOrders} number >= +? AND number < +? ORDER BY number`);
-  const oneOrder = prepare(database, `SELECT * FROM order_states ${joinOrderDetailsSql} WHERE number = +?`);
+  const oneOrder = prepare(database, "SELECT * FROM order_states WHERE number = +?");
   const afterGap = prepareColumn(database, "SELECT next FROM skipped_orders WHERE first = +?");
   const between = "WHERE position > +? AND position <= +? ORDER BY position";
   const refundTables = [

@@ -9,10 +9,10 @@ import { fulfillmentStateOf } from "../../../market/changes/order-units.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { backwardStepMsMin } from "../indexes/clock-steps.ts";
-import { type FindOrders, orderFinder } from "../indexes/order-finder.ts";
+import { orderFinder } from "../indexes/order-finder.ts";
 import { forEachIndexHash } from "../indexes/order-hashes.ts";
 import { type IndexRun, liveRunsReader, runSearcher } from "../indexes/sorted-runs.ts";
-import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "../tables/columns.ts";
+import { type OrderStateColumns, orderStateFromColumns } from "../tables/columns.ts";
 import { orderChangesLoader } from "../tables/order-changes.ts";
 import { prepare } from "../tables/statements.ts";
 import { type Check, checkInRanges } from "./check.ts";
@@ -40,22 +40,17 @@ export const checkOrderIndexes: Check = (database, bounds, pace) => {
 
 /** Returns a function that tells whether an order is found by each of its items, its customer and its references. */
 function lookupVerifier(database: DatabaseSync): (order: OrderRow, runs: readonly IndexRun[]) => boolean {
-  const { ofItem, ofCustomer, ofReference } = orderFinder(database);
+  const { ofCustomer } = orderFinder(database);
   const search = runSearcher(database, "order");
   return (order, runs) => {
-    const { number, lines, customer, reference } = order;
+    const { number, customer } = order;
     const isFirstOf = ([first]: Iterable<number>): boolean => first === number;
-    const finds = <Value>(find: FindOrders<Value>, value: Value | undefined): boolean =>
-      value === undefined || isFirstOf(find(value, number - 1, number + 1));
     const run = runs.find(({ first, next }) => first <= number && number < next);
-    // An order outside all runs must be in the legacy tables, which the finders also read.
-    if (run === undefined)
-      return (
-        lines.every(({ id }) => finds(ofItem, id)) &&
-        finds(ofCustomer, customer) &&
-        finds(ofReference, reference)
-      );
-    let isFound = customer === undefined || customer === customerKey(customer) || finds(ofCustomer, customer);
+    if (run === undefined) return false;
+    let isFound =
+      customer === undefined ||
+      customer === customerKey(customer) ||
+      isFirstOf(ofCustomer(customer, number - 1, number + 1));
     forEachIndexHash(order, (hash) => {
       isFound &&= isFirstOf(search([run], hash, number - 1, number + 1));
     });
@@ -72,7 +67,7 @@ interface FulfillmentColumns extends OrderStateColumns {
 function fulfillmentVerifier(database: DatabaseSync): (number: number) => boolean {
   const select = prepare<[number], FulfillmentColumns>(
     database,
-    `SELECT * FROM order_fulfillment CROSS JOIN order_states USING (number) ${joinOrderDetailsSql} WHERE number = +?`,
+    "SELECT * FROM order_fulfillment CROSS JOIN order_states USING (number) WHERE number = +?",
   );
   const withChanges = orderChangesLoader(database);
   return (number) => {

@@ -1,9 +1,8 @@
 /** Verifies the structure of the file. Reading rows relies on it: a search in a damaged tree may never end. */
 import { DatabaseSync } from "node:sqlite";
 import { changeMarkSql } from "../search/change-index.ts";
-import { hasFormat, upgradeFile } from "../tables/file-upgrades.ts";
 import { allTablesSql, runIndexes } from "../tables/sql-schema.ts";
-import { fileOf, prepareArrays, selectValue, transactional } from "../tables/statements.ts";
+import { fileOf, prepareArrays, selectValue } from "../tables/statements.ts";
 import type { Check } from "./check.ts";
 
 /**
@@ -15,43 +14,30 @@ export const checkPages: Check = (database) => {
   return result === "ok" ? undefined : `${fileOf(database)} is damaged (${result.split("\n").at(-1)})`;
 };
 
-/** The declarations of tables, indexes, views and triggers, by name. Releases differ in their spaces and quotes. */
+/** The declarations of tables, indexes and views, by name. */
 function readDeclarations(database: DatabaseSync): ReadonlyMap<string, string> {
   const select = prepareArrays<[], [string, string]>(
     database,
     "SELECT name, sql FROM sqlite_schema WHERE sql IS NOT NULL",
   );
-  return new Map(select.all().map(([name, sql]) => [name, sql.match(/\w+|[^\s"]/g)?.join(" ") ?? ""]));
+  return new Map(select.all());
 }
 
 /**
- * Compares the file's declarations with those of a new file of its format. A damaged trigger or constraint would
- * otherwise show only in a later write. Whatever an operator has added is ignored.
+ * Compares the file's declarations with those of a new file. A damaged constraint would otherwise show only in a later
+ * write. Whatever an operator has added is ignored.
  */
 export const checkDeclarations: Check = (database) => {
-  const model = new DatabaseSync(":memory:");
-  const compare = transactional(database, () => {
-    model.exec(`BEGIN; ${allTablesSql}`);
-    for (const format of ["orderRuns", "keyRuns"] as const)
-      if (hasFormat(database, format)) upgradeFile(model, format);
-    const expected = readDeclarations(model);
-    for (const [name, sql] of readDeclarations(database))
-      if (sql !== (expected.get(name) ?? sql)) return `the SQL declaration of ${name} has changed`;
-    return undefined;
-  });
-  try {
-    return compare();
-  } finally {
-    model.close();
-  }
+  using model = new DatabaseSync(":memory:");
+  model.exec(allTablesSql);
+  const expected = readDeclarations(model);
+  for (const [name, sql] of readDeclarations(database))
+    if (sql !== (expected.get(name) ?? sql)) return `the SQL declaration of ${name} has changed`;
+  return undefined;
 };
 
 /** For each problem, a table and a condition that no row of an intact file meets. */
 const impossibleRows: readonly (readonly [problem: string, from: string])[] = [
-  [
-    "a row of item_orders does not begin with its first order",
-    "item_orders WHERE first IS NOT numbers ->> 0",
-  ],
   // On a read-only connection, `integrity_check` ignores CHECK constraints.
   ...Array.from(
     allTablesSql.matchAll(/(\w+) \(\s+one INTEGER/g),
@@ -79,14 +65,10 @@ const impossibleRows: readonly (readonly [problem: string, from: string])[] = [
       `two runs in ${index}_runs overlap`,
       `${index}_runs AS a, ${index}_runs AS b WHERE a.live AND b.live AND a.id < b.id AND a.first < b.next AND b.first < a.next`,
     ] as const,
-    // The ids of runs and blocks are used again, so a later run or block would inherit such rows.
+    // The ids of runs are used again, so a later run would inherit such a block.
     [
       `a block in ${index}_blocks has no run`,
       `${index}_blocks WHERE run NOT IN (SELECT id FROM ${index}_runs)`,
-    ] as const,
-    [
-      `a row of ${index}_checksums has no block`,
-      `${index}_checksums WHERE id NOT IN (SELECT id FROM ${index}_blocks)`,
     ] as const,
   ]),
 ];

@@ -224,10 +224,7 @@ test("a store builds the index by itself for a file that lacks it, and for a cop
   await assertCatchesUp(store);
   await store.close();
   withFile((database) => {
-    for (const table of ["runs", "blocks", "checksums", "hours", "mark"])
-      database.exec(`DROP TABLE change_${table}`);
-    for (const index of ["order_events_by_position", "payment_events_by_position", "negative_refunds"])
-      database.exec(`DROP INDEX ${index}`);
+    for (const table of ["runs", "blocks", "hours", "mark"]) database.exec(`DELETE FROM change_${table}`);
   });
   await assertCatchesUp(await scratch.open());
 });
@@ -240,7 +237,7 @@ test("a step that meets a damaged block builds the index anew, and a scrub under
   append(model, entries);
   // The eighth run begins a merge, which reads the blocks.
   write(entries.slice(0, 10));
-  database.exec("UPDATE change_checksums SET checksum = checksum + 1");
+  database.exec("UPDATE change_blocks SET checksum = checksum + 1");
   assert.notDeepEqual(queries.digest().problems, []);
   for (const rows of entries.slice(10)) write([rows]);
   assert.deepEqual(queries.digest().problems, []);

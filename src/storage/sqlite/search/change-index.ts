@@ -8,7 +8,7 @@
  * - `change_mark` is the position up to which both are complete. Readers scan the changes after it.
  *
  * No order waits for this index. The writer thread builds it from stored rows, in short steps between its transactions.
- * So an older file, a restored backup and a copied state need no migration of their own: their mark is merely low.
+ * So a rebuilt file, a restored backup and a copied state can be used at once: their mark is merely low.
  */
 import type { DatabaseSync } from "node:sqlite";
 import { type JournalChange, schema } from "../../../app/schema.ts";
@@ -111,8 +111,7 @@ export function changeIndexWriter(
         if (range !== undefined) setMark.run(index(range));
       } catch (error) {
         if (!isBlockDamage(error)) throw error;
-        for (const table of ["runs", "blocks", "checksums", "hours", "mark"])
-          database.exec(`DELETE FROM change_${table}`);
+        for (const table of ["runs", "blocks", "hours", "mark"]) database.exec(`DELETE FROM change_${table}`);
         runs = runWriter(database, "change");
       }
     },

@@ -170,7 +170,8 @@ function openDatabase(t: TestContext) {
 
 test("order searches return the same results before, during and after the search index catches up with earlier orders", async (t) => {
   const { database, store, write } = openDatabase(t);
-  write(0, entriesUnderOldRules).step();
+  // The first transaction finds no state, and so leaves its rows to later steps.
+  write(0, entriesUnderOldRules);
   assert.deepEqual(searchIndexCoverageReader(database)(), { nextOrder: 0, position: 0 });
   const index = write(entriesUnderOldRules, entriesThroughAdoption);
   await assertMatchesMemoryStore(store, entriesThroughAdoption, [searchFilter("l_1")]);

@@ -2,8 +2,8 @@
  * Keeps the search index nearly up to date. New rows are indexed as they are written. Orders are indexed in blocks, and
  * the last block is kept in memory until it is full.
  *
- * The index can miss rows after a restart, after an older version has run, or after the database was copied from
- * another replica. The missing rows are then read from the database in small batches.
+ * The index can miss rows after a restart, or after the database was copied from another replica. The missing rows are
+ * then read from the database in small batches.
  */
 import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../../app/schema.ts";
@@ -13,7 +13,6 @@ import type { JournalRow } from "../../../market/changes/change.ts";
 import { erasuresIn, personalRowOf } from "../../../market/changes/erased-rows.ts";
 import { orderEventsIn } from "../../../market/changes/event-changes.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
-import { correctionsSince } from "../../../market/versions.ts";
 import { toReadFailure } from "../file/file-failure.ts";
 import { bulkInsert, type RowWriter } from "../tables/bulk-insert.ts";
 import { isSqliteError } from "../tables/sqlite-error.ts";
@@ -58,10 +57,9 @@ export interface SearchWriter {
 }
 
 export function searchWriter(database: DatabaseSync): SearchWriter {
-  // Build the search index only from rules version `correctionsSince` on, because the files of earlier rules have none.
   const stateToIndex = prepare<[], StateBounds>(
     database,
-    `SELECT next_order AS nextOrder, position FROM state, rules WHERE version >= ${correctionsSince}`,
+    "SELECT next_order AS nextOrder, position FROM state",
   );
   const extent = searchIndexCoverageReader(database);
   const blocks = searchBlockWriter(database, extent().nextOrder);

@@ -2,9 +2,6 @@
  * Stores the changes and replies of holds in their binary encoding, which takes a quarter of the bytes of JSON. They
  * are most of what a sale writes. For other commands, `journal.entries` and `answers.reply` stay JSON, for people
  * to query.
- *
- * Older programs read only JSON. So both columns are declared as `TEXT` until the file has the format `keyRuns`, which
- * those programs refuse.
  */
 import { schema } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";

@@ -3,7 +3,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { present } from "../../../lib/assert.ts";
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import type { ChangeSources } from "../../../market/state/changes-page.ts";
-import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "./columns.ts";
+import { type OrderStateColumns, orderStateFromColumns } from "./columns.ts";
 import { orderChangesLoader } from "./order-changes.ts";
 import { prepare, prepareColumn } from "./statements.ts";
 import { readRowsFrom } from "./tables.ts";
@@ -26,7 +26,7 @@ export function changeSourcesReader(database: DatabaseSync) {
   const otherSteps = [stepBelow("cancellations", "position"), stepBelow("journal", "position")];
   const selectOrder = prepare<[number], OrderStateColumns>(
     database,
-    `SELECT * FROM order_states ${joinOrderDetailsSql} WHERE number = +?`,
+    "SELECT * FROM order_states WHERE number = +?",
   );
   const withChanges = orderChangesLoader(database);
   let lastFound = 0;

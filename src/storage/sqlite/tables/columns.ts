@@ -47,9 +47,6 @@ export function checkedInteger(value: number): number {
   return value;
 }
 
-/** The join to put after `orders` or `order_states` in a query that selects `OrderColumns`. */
-export const joinOrderDetailsSql = "LEFT JOIN order_details USING (number)";
-
 export interface OrderColumns {
   readonly number: number;
   readonly position: number;

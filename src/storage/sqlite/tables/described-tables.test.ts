@@ -51,7 +51,10 @@ const tableWithAllTypes = notesTableWith(
     tags: list(string),
     order: optional(4, varint()),
     end: optional(8, record("an end", { at: varint(), by: optional(1, string) })),
+    origin: record("an origin", { page: varint() }),
+    place: optional(16, record("a place", { page: varint() })),
   }),
+  { columns: { ended_by: "end.by" } },
 );
 const minimalNote = {
   id: "",
@@ -60,6 +63,7 @@ const minimalNote = {
   secret: [0, 0, 0, 0],
   data: new Uint8Array(),
   tags: [],
+  origin: { page: 0 },
 };
 
 test("each field of a declared table becomes a snake_case column, which is nullable only if the field is optional", (t) => {
@@ -70,7 +74,8 @@ test("each field of a declared table becomes a snake_case column, which is nulla
       "is_open INTEGER required",
       "secret BLOB required",
     ],
-    ...["data BLOB required", "tags TEXT required", "order INTEGER", "end_at INTEGER", "end_by TEXT"],
+    ...["data BLOB required", "tags TEXT required", "order INTEGER", "end_at INTEGER", "ended_by TEXT"],
+    ...["origin_page INTEGER required", "place TEXT"],
   ]);
 });
 
@@ -82,6 +87,7 @@ test("a declared table returns values of every type as they were written, and ab
     {
       ...{ id: "é'😀", deltaMinor: Number.MIN_SAFE_INTEGER, isOpen: true, secret: [1, 2, 3, 0xffff_ffff] },
       ...{ data: Uint8Array.of(0, 255), tags: ['"'], order: Number.MAX_SAFE_INTEGER, end: { at: 1, by: "" } },
+      ...{ origin: { page: 1 }, place: { page: 0 } },
     },
   ];
   tableWriter(database, tableWithAllTypes).put(rows.toReversed());
@@ -120,100 +126,39 @@ for (const sample of sampleTables) {
   });
 }
 
-test("a table declaration's `columns` option sets the names and the order of its SQL columns", (t) => {
-  const named = { ...cellsTable, columns: { amount: "value", y: "line", x: "column" } };
+test("a table declaration's `columns` option renames SQL columns", (t) => {
+  const named = { ...cellsTable, columns: { amount: "value", y: "line" } };
   const database = openWithTable(t, named);
   tableWriter(database, named).put([cell(1, "a", 2)]);
-  assert.deepEqual(prepareArrays(database, "SELECT * FROM cells").all(), [[2, 1, "a"]]);
-  assert.deepEqual(prepareArrays(database, "SELECT amount, y, x FROM cells").all(), [[2, 1, "a"]]);
+  assert.deepEqual(prepareArrays(database, "SELECT amount, y, column FROM cells").all(), [[2, 1, "a"]]);
   assert.deepEqual(readAllRows(database, named), [cell(1, "a", 2)]);
 });
 
-const releasedNotesTable = notesTableWith(record("a note", { id: varint(), text: string }));
-const extendedNotesTable = notesTableWith(
+const notesTable = notesTableWith(
   record("a note", {
     id: varint(),
     text: string,
     author: optional(1, string),
     place: optional(2, record("a place", { page: varint() })),
   }),
-  { later: { author: ["note_authors", "note", "author"], place: ["note_places", "note", "place"] } },
 );
 
-test("a field added in a later version is stored in a side table, leaving the existing table and its rows unchanged", (t) => {
-  const database = openWithTable(t, releasedNotesTable);
-  const before = describeColumns(database, "notes");
-  const [old, signedNote] = [
-    { id: 1, text: "old" },
-    { id: 2, text: "new", author: "Ann", place: { page: 0 } },
-  ];
-  tableWriter(database, releasedNotesTable).put([old]);
-  database.exec(createTableSql(extendedNotesTable));
-  tableWriter(database, extendedNotesTable).put([signedNote]);
-  assert.deepEqual(readAllRows(database, extendedNotesTable), [old, signedNote]);
-  assert.deepEqual(describeColumns(database, "notes"), before);
-  assert.deepEqual(describeColumns(openWithTable(t, extendedNotesTable), "notes"), before);
-  assert.deepEqual(describeColumns(database, "note_authors"), [
-    "note INTEGER required",
-    "author TEXT required",
-  ]);
-});
-
-test("a field that is stored in a separate table is deleted there when the field is unset or its main row is deleted", (t) => {
-  const database = openWithTable(t, extendedNotesTable);
-  const writer = tableWriter(database, extendedNotesTable);
-  const authored = (): unknown[] => prepareColumn(database, "SELECT note FROM note_authors").all();
-  writer.put([1, 2, 3].map((id) => ({ id, text: "", author: "Ann" })));
-  writer.put([{ id: 1, text: "" }]);
-  assert.deepEqual(authored(), [2, 3]);
-  writer.remove([[2]]);
-  assert.deepEqual(authored(), [3]);
-  writer.clear();
-  assert.deepEqual([authored(), readAllRows(database, extendedNotesTable)], [[], []]);
-});
-
 test("rows keep their optional fields when a write is too large for a single INSERT statement", (t) => {
-  const database = openWithTable(t, extendedNotesTable);
-  const writer = tableWriter(database, extendedNotesTable);
+  const database = openWithTable(t, notesTable);
+  const writer = tableWriter(database, notesTable);
   for (const every of [2, 3]) {
     const rows = Array.from({ length: 170 }, (_, id) => {
       return { id, text: "", ...(id % every === 0 && { author: `${every}` }) };
     });
     writer.put(rows);
-    assert.deepEqual(readAllRows(database, extendedNotesTable), rows);
+    assert.deepEqual(readAllRows(database, notesTable), rows);
   }
 });
 
-const sideTableSpec = ["others", "id", "other"] as const;
 const invalidDeclarations: readonly (readonly [what: string, described: Table, message: RegExp])[] = [
   ["a row type that is not a record", notesTableWith(string), /a record as the row of notes/],
-  ["a primary key that is not one of its fields", { ...cellsTable, key: ["id"] }, /the key of cells/],
-  [
-    "a column without a field",
-    { ...releasedNotesTable, columns: { id: "id", text: "txet" } },
-    /field txet of notes/,
-  ],
-  ["a field without a column", { ...releasedNotesTable, columns: { id: "id" } }, /has no column/],
-  [
-    "one field mapped to two columns, and another to none",
-    { ...releasedNotesTable, columns: { id: "id", text: "id" } },
-    /has no column/,
-  ],
-  [
-    "a side table for a field that does not exist",
-    { ...extendedNotesTable, later: { auhtor: sideTableSpec } },
-    /auhtor .* optional/,
-  ],
-  [
-    "a side table for a required field",
-    { ...releasedNotesTable, later: { text: sideTableSpec } },
-    /text .* optional/,
-  ],
-  [
-    "a side table and a two-column primary key",
-    { ...extendedNotesTable, key: ["id", "text"] },
-    /key must have one part/,
-  ],
+  ["a primary key that is not one of its fields", { ...cellsTable, key: ["id"] }, /the field id of cells/],
+  ["a column without a field", { ...notesTable, columns: { id: "id", text: "txet" } }, /field txet of notes/],
 ];
 
 for (const [what, described, message] of invalidDeclarations) {

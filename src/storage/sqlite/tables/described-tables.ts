@@ -4,14 +4,14 @@
  */
 
 import type { DatabaseSync } from "node:sqlite";
-import { assert, present } from "../../../lib/assert.ts";
+import { present } from "../../../lib/assert.ts";
 import type { AnyFields, Codec } from "../../../lib/codec.ts";
 import type { CountedRows } from "../../../market/state/state-codec.ts";
 import type { KeyPrefix } from "../../../market/tables/keyed-rows.ts";
-import { type KeyPart, keyOf, type Table } from "../../../market/tables/table.ts";
-import { bulkInsert, type RowWriter, type SqlValue } from "./bulk-insert.ts";
+import type { KeyPart, Table } from "../../../market/tables/table.ts";
+import { bulkInsert, type SqlValue } from "./bulk-insert.ts";
 import { checkedInteger, hashFromBlob, hashToBlob } from "./columns.ts";
-import { cachedStatement, prepare, prepareArrays, prepareColumn } from "./statements.ts";
+import { prepare, prepareArrays, prepareColumn } from "./statements.ts";
 
 interface Column {
   readonly name: string;
@@ -38,90 +38,54 @@ const columnFormats: Readonly<Record<NonNullable<Codec<unknown>["type"]> | "json
   json: { sql: "TEXT", write: JSON.stringify, read: JSON.parse },
 };
 
-/** A field that was added after its table was released. It is stored in a side table, together with its row's key. */
-interface SideTableColumn extends Column {
-  readonly table: string;
-  readonly key: string;
-}
-
 interface TableLayout {
   readonly columns: readonly Column[];
-  readonly later: readonly SideTableColumn[];
   /** The names of the columns of the primary key. */
   readonly key: readonly string[];
 }
 
-function deriveColumns(fields: AnyFields, parent: readonly string[]): Column[] {
+/** `names` maps the paths of fields, joined by dots, to the names that the table's declaration gives their columns. */
+function deriveColumns(
+  fields: AnyFields,
+  parent: readonly string[],
+  names: ReadonlyMap<string, string>,
+): Column[] {
   return Object.entries(fields).flatMap(([field, codec]) => {
     const [path, isRequired] = [[...parent, field], codec.isOptional !== true];
-    const nested = deriveColumns(codec.fields ?? {}, path);
-    // Give a nested record's fields their own columns only if at least one field is required. Otherwise store the
-    // record as JSON, because all-null columns could mean either an empty record or an absent one.
-    if (nested.some((column) => column.isRequired))
+    const nested = deriveColumns(codec.fields ?? {}, path, names);
+    const isSplit = isRequired || nested.some((column) => names.has(column.path.join(".")));
+    // A record without a required field stays JSON, because all-null columns could mean an empty or an absent record.
+    if (isSplit && nested.some((column) => column.isRequired))
       return nested.map((column) => ({ ...column, isRequired: isRequired && column.isRequired }));
-    const name = path.join("_").replace(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`);
+    const name =
+      names.get(path.join(".")) ?? path.join("_").replace(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`);
     return [{ name, path, format: columnFormats[codec.type ?? "json"], isRequired }];
   });
 }
 
-function deriveLayout({ name: table, row, key, columns: named, later = {} }: Table): TableLayout {
-  const fields = present(row.fields, `a record as the row of ${table}`);
-  const derived = deriveColumns(fields, []).filter(({ path: [field = ""] }) => !(field in later));
-  const ofField = (field: string): Column =>
+function deriveLayout({ name: table, row, key, columns: named = {} }: Table): TableLayout {
+  const names = new Map(Object.entries(named).map(([name, field]) => [field, name]));
+  const columns = deriveColumns(present(row.fields, `a record as the row of ${table}`), [], names);
+  const nameOf = (field: string | undefined): string =>
     present(
-      derived.find(({ path }) => path.join(".") === field),
+      columns.find(({ path }) => path.join(".") === field),
       `the field ${field} of ${table}`,
-    );
-  const columns =
-    named === undefined
-      ? derived
-      : Object.entries(named).map(([name, field]) => ({ ...ofField(field), name }));
-  const hasAll = derived.every(({ path }) => columns.some((column) => column.path === path));
-  assert(hasAll, `a field of ${table} has no column: list it in \`later\``);
-  return {
-    columns,
-    later: Object.entries(later).map(([field, [own, keyColumn, name]]) => {
-      const codec = fields[field];
-      assert(
-        codec?.isOptional === true,
-        `the later field ${field} of ${table} must be an optional field of its row`,
-      );
-      const format = columnFormats[codec.type ?? "json"];
-      return { table: own, key: keyColumn, name, path: [field], format, isRequired: true };
-    }),
-    key: key.map(
-      (field) =>
-        present(
-          columns.find(({ path }) => path.join() === field),
-          `the key of ${table}`,
-        ).name,
-    ),
-  };
+    ).name;
+  for (const field of names.keys()) nameOf(field);
+  return { columns, key: key.map(nameOf) };
 }
 
 const quoteIdentifier = (name: string): string => `"${name}"`;
 
-/** Returns the SQL that creates a declared table and its side tables, unless they exist. */
 export function createTableSql(table: Table): string {
-  const { columns, later, key } = deriveLayout(table);
-  const create = (name: string, all: readonly Column[], keys: readonly string[]): string => {
-    const rowid = all.find((column) => column.name === keys.join() && column.format.sql === "INTEGER");
-    const parts = all.map((column) => {
-      const constraint = column === rowid ? " PRIMARY KEY" : column.isRequired ? " NOT NULL" : "";
-      return `${quoteIdentifier(column.name)} ${column.format.sql}${constraint}`;
-    });
-    if (rowid === undefined) parts.push(`PRIMARY KEY (${keys.map(quoteIdentifier).join(", ")})`);
-    return `CREATE TABLE IF NOT EXISTS ${quoteIdentifier(name)} (\n  ${parts.join(",\n  ")}\n) STRICT${rowid ? "" : ", WITHOUT ROWID"};\n`;
-  };
-  assert(
-    later.length === 0 || key.length === 1,
-    `${table.name} has fields in side tables, so its primary key must have one part`,
-  );
-  const keyColumn = columns.find(({ name }) => name === key[0]) as Column;
-  const others = later.map((column) =>
-    create(column.table, [{ ...keyColumn, name: column.key }, column], [column.key]),
-  );
-  return create(table.name, columns, key) + others.join("");
+  const { columns, key } = deriveLayout(table);
+  const rowid = columns.find((column) => column.name === key.join() && column.format.sql === "INTEGER");
+  const parts = columns.map((column) => {
+    const constraint = column === rowid ? " PRIMARY KEY" : column.isRequired ? " NOT NULL" : "";
+    return `${quoteIdentifier(column.name)} ${column.format.sql}${constraint}`;
+  });
+  if (rowid === undefined) parts.push(`PRIMARY KEY (${key.map(quoteIdentifier).join(", ")})`);
+  return `CREATE TABLE ${quoteIdentifier(table.name)} (\n  ${parts.join(",\n  ")}\n) STRICT${rowid ? "" : ", WITHOUT ROWID"};\n`;
 }
 
 function columnValue({ path, format }: Column, row: unknown): SqlValue {
@@ -138,31 +102,13 @@ export interface TableWriter {
 }
 
 export function tableWriter(database: DatabaseSync, table: Table): TableWriter {
-  const { columns, later, key } = deriveLayout(table);
-  const replace = (name: string, names: readonly string[]): RowWriter<readonly SqlValue[]> =>
-    bulkInsert(
-      database,
-      `${quoteIdentifier(name)} (${names.map(quoteIdentifier).join()})`,
-      names.map(() => "?"),
-      "REPLACE",
-    );
-  const main = replace(
-    table.name,
-    columns.map(({ name }) => name),
+  const { columns, key } = deriveLayout(table);
+  const replace = bulkInsert(
+    database,
+    quoteIdentifier(table.name),
+    columns.map(() => "?"),
+    "REPLACE",
   );
-  const others = later.map((column) => ({
-    column,
-    values: replace(column.table, [column.key, column.name]),
-    anyRow: database.prepare(`SELECT 1 FROM ${quoteIdentifier(column.table)} LIMIT 1`),
-    remove: database.prepare(
-      `DELETE FROM ${quoteIdentifier(column.table)} WHERE ${quoteIdentifier(column.key)} IN (SELECT value FROM json_each(?))`,
-    ),
-    /**
-     * The primary keys of the written rows that lack this field. Their old values must be deleted from the field's side
-     * table. Most side tables are empty, and need no such list.
-     */
-    absent: undefined as KeyPart[] | undefined,
-  }));
   const [first, second] = key.map(quoteIdentifier);
   const deleteWhere = `DELETE FROM ${quoteIdentifier(table.name)} WHERE ${first}`;
   const removeByFirstParts = database.prepare(`${deleteWhere} IN (SELECT value FROM json_each(?))`);
@@ -170,36 +116,17 @@ export function tableWriter(database: DatabaseSync, table: Table): TableWriter {
     second === undefined ? undefined : prepare<unknown[]>(database, `${deleteWhere} = +? AND ${second} = +?`);
   return {
     put(rows) {
-      for (const other of others) other.absent = other.anyRow.get() === undefined ? undefined : [];
-      for (const row of rows) {
-        main.add(columns.map((column) => columnValue(column, row)));
-        const [id] = keyOf(table, row);
-        for (const { column, values, absent } of others) {
-          const value = columnValue(column, row);
-          if (value === null) absent?.push(id);
-          else values.add([id, value]);
-        }
-      }
-      main.end();
-      for (const { values, remove, absent } of others) {
-        if (absent?.length) remove.run(JSON.stringify(absent.splice(0)));
-        values.end();
-      }
+      for (const row of rows) replace.add(columns.map((column) => columnValue(column, row)));
+      replace.end();
     },
     remove(keys) {
       const firstParts: KeyPart[] = [];
       for (const prefix of keys)
         if (prefix.length === 1) firstParts.push(prefix[0]);
         else present(removeByBothParts, "a key with two parts").run(...prefix);
-      if (firstParts.length === 0) return;
-      const listed = JSON.stringify(firstParts);
-      removeByFirstParts.run(listed);
-      for (const { anyRow, remove } of others) if (anyRow.get() !== undefined) remove.run(listed);
+      if (firstParts.length > 0) removeByFirstParts.run(JSON.stringify(firstParts));
     },
-    clear() {
-      for (const name of [table.name, ...later.map((column) => column.table)])
-        database.exec(`DELETE FROM ${quoteIdentifier(name)}`);
-    },
+    clear: () => database.exec(`DELETE FROM ${quoteIdentifier(table.name)}`),
   };
 }
 
@@ -220,27 +147,10 @@ export function streamTable(database: DatabaseSync, table: Table): CountedRows {
  * Throws if a row is invalid.
  */
 export function* readTable<Row>(database: DatabaseSync, table: Table<Row>, part?: KeyRange): Iterable<Row> {
-  const { columns, later: described, key } = deriveLayout(table);
-  // Join only the side tables (which hold fields added in later versions) that have rows. In most markets nearly all
-  // are empty, and joining them would take a third of the reading time.
-  const later = described.filter(
-    (each) =>
-      cachedStatement(
-        database,
-        `SELECT ${quoteIdentifier(each.key)}, ${quoteIdentifier(each.name)} FROM ${quoteIdentifier(each.table)} LIMIT 1`,
-      ).get() !== undefined,
-  );
-  const own = (name: string): string => `own.${quoteIdentifier(name)}`;
-  const selected = [
-    ...columns.map(({ name }) => own(name)),
-    ...later.map((each) => `${quoteIdentifier(each.table)}.${quoteIdentifier(each.name)}`),
-  ];
-  const joins = later.map(
-    (each) =>
-      `LEFT JOIN ${quoteIdentifier(each.table)} ON ${quoteIdentifier(each.table)}.${quoteIdentifier(each.key)} = ${own(key[0] ?? "")}`,
-  );
-  const select = `SELECT ${selected.join()} FROM ${quoteIdentifier(table.name)} AS own ${joins.join(" ")}`;
-  const keys = key.map(own).join();
+  const { columns, key } = deriveLayout(table);
+  const selected = columns.map(({ name }) => quoteIdentifier(name)).join();
+  const select = `SELECT ${selected} FROM ${quoteIdentifier(table.name)}`;
+  const keys = key.map(quoteIdentifier).join();
   const found =
     part === undefined
       ? prepareArrays(database, `${select} ORDER BY ${keys}`).iterate()
@@ -248,12 +158,11 @@ export function* readTable<Row>(database: DatabaseSync, table: Table<Row>, part?
           part.after,
           part.limit,
         );
-  const all = [...columns, ...later];
   for (const values of found as Iterable<readonly SqlValue[]>) {
     const row: Record<string, unknown> = {};
-    for (let i = 0; i < all.length; i++) {
+    for (let i = 0; i < columns.length; i++) {
       if (values[i] === null) continue;
-      const { path, format } = all[i] as Column;
+      const { path, format } = columns[i] as Column;
       let parent = row;
       for (let depth = 0; depth < path.length - 1; depth++) {
         const field = path[depth] as string;

@@ -28,7 +28,6 @@ import {
   cancellationFromColumns,
   checkedInteger,
   type JournalColumns,
-  joinOrderDetailsSql,
   journalFromColumns,
   type KeyAnswerColumns,
   keyAnswerFromColumns,
@@ -49,25 +48,14 @@ export interface StateColumns {
   readonly next_item: number;
   readonly hash: string;
   readonly hashes: string;
-  readonly rules: RulesColumns | undefined;
+  readonly rules: number;
+  readonly earlier_keys_until: number;
   /** The market's wall-clock time, which is set by commands in the log. It is 0 until first set. */
   readonly time: number;
 }
 
-interface RulesColumns {
-  readonly version: number;
-  readonly earlier_keys_until: number;
-}
-
-export function readState(database: DatabaseSync): StateColumns | undefined {
-  type Row = Omit<StateColumns, "rules" | "time">;
-  const state = cachedStatement(database, "SELECT * FROM state").get() as Row | undefined;
-  const rules = cachedStatement(database, "SELECT version, earlier_keys_until FROM rules").get() as
-    | RulesColumns
-    | undefined;
-  const time = selectValue(database, "SELECT at FROM clock") as number | undefined;
-  return state && { ...state, rules, time: time ?? 0 };
-}
+export const readState = (database: DatabaseSync): StateColumns | undefined =>
+  cachedStatement(database, "SELECT * FROM state").get() as StateColumns | undefined;
 
 /**
  * While the database is being copied from another replica, returns the sum of the hashes of the rows in its append-only
@@ -107,8 +95,8 @@ export function countersFromColumns(row: StateColumns): Counters {
       position: position(entry.position),
       hash: parseStoredHash(entry.hash),
     })),
-    rules: row.rules?.version ?? 1,
-    earlierKeysUntil: ticks(row.rules?.earlier_keys_until ?? 0),
+    rules: row.rules,
+    earlierKeysUntil: ticks(row.earlier_keys_until),
     time: checkedInteger(row.time),
   };
 }
@@ -190,10 +178,10 @@ export function* readRowsFrom<Table extends AppendOnlyTable>(
 ): Iterable<AppendOnlyRows[Table]> {
   const rows =
     table === "orders"
-      ? readInRanges(database, `orders ${joinOrderDetailsSql}`, "number", [cursor - 1, nextOrder])
+      ? readInRanges(database, "orders", "number", [cursor - 1, nextOrder])
       : readInRanges(
           database,
-          table === "answers" ? answersJoinBatchesSql : table,
+          table,
           "position",
           [cursor, through + 1],
           table === "journal" ? journalRowsPerRead : rowsPerRead,
@@ -210,18 +198,13 @@ export function* readErasuresAfter(database: DatabaseSync, position: number): It
   for (const row of select.all(position)) yield journalFromColumns(row as JournalColumns);
 }
 
-const answersJoinBatchesSql = "answers LEFT JOIN batches USING (position)";
-
 /**
  * Yields all orders that existed within the bounds `extent`, each in the state that it had at the log position
  * `extent.position`.
  */
 export function* allOrderStates(database: DatabaseSync, extent: StateBounds): Iterable<OrderState> {
   const withChanges = orderChangesLoader(database);
-  for (const columns of readInRanges(database, `order_states ${joinOrderDetailsSql}`, "number", [
-    -1,
-    extent.nextOrder,
-  ])) {
+  for (const columns of readInRanges(database, "order_states", "number", [-1, extent.nextOrder])) {
     const state = withChanges(orderStateFromColumns(columns as unknown as OrderStateColumns));
     yield { order: state.order, ...changesAsOf(state, position(extent.position)) };
   }
