@@ -70,6 +70,10 @@ function tableDigests(file: string): Record<string, string> {
     // The order was recorded without the index by position, which SQLite would now prefer.
     const order = name === "order_events" ? "ORDER BY number, position" : "";
     const rows = isUncompared ? [] : database.prepare(`SELECT * FROM ${name} ${order}`).all();
+    // Blobs were recorded in the JSON form of a `Buffer`.
+    for (const row of rows)
+      for (const [column, value] of Object.entries(row))
+        if (value instanceof Uint8Array) row[column] = Buffer.from(value);
     return [`table ${name}`, digest([JSON.stringify([columns, rows], canonicalJsonReplacer)])];
   });
   database.close();

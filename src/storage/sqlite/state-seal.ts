@@ -14,7 +14,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../app/schema.ts";
 import { formatHash, type Hash128, HashSum, hash128, parseHash } from "../../lib/hash128.ts";
 import type { StateAfterEntry } from "./tables/entry-group.ts";
-import { fileOf, prepareColumn } from "./tables/statements.ts";
+import { fileOf, prepare, prepareColumn } from "./tables/statements.ts";
 import { readUnfinishedCopyHash } from "./tables/tables.ts";
 import { loadedRowsPart, sealMismatch } from "./verify-loaded-rows.ts";
 
@@ -40,7 +40,7 @@ const frameQueries: Readonly<Record<string, string>> = Object.fromEntries([
 
 /** Returns a function that sums the hashes of all rows of these named queries. */
 function queryHasher(database: DatabaseSync, queries: Readonly<Record<string, string>>): () => string {
-  const statements = Object.entries(queries).map(([name, sql]) => [name, database.prepare(sql)] as const);
+  const statements = Object.entries(queries).map(([name, sql]) => [name, prepare(database, sql)] as const);
   return () => {
     const sum = new HashSum();
     for (const [name, statement] of statements)

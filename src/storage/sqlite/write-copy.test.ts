@@ -13,7 +13,7 @@ test("the index of idempotency keys is built in memory if SQLite cannot create t
   const inFiles = 1;
   const exec = database.exec.bind(database);
   database.exec = (sql) => {
-    if (selectValue(database, "PRAGMA temp_store") === inFiles)
+    if (!sql.startsWith("PRAGMA") && selectValue(database, "PRAGMA temp_store") === inFiles)
       throw sqliteError("IOERR_GETTEMPPATH", "disk I/O error");
     return exec(sql);
   };

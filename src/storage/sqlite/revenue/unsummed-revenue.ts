@@ -122,12 +122,12 @@ export function createRevenueSummer(
   const afterGap = prepareColumn(database, "SELECT next FROM skipped_orders WHERE first = +?");
   const between = "WHERE position > +? AND position <= +? ORDER BY position";
   const refundTables = [
-    ["returns", database.prepare(`SELECT position, number FROM returns ${between}`)],
+    ["returns", prepare(database, `SELECT position, number FROM returns ${between}`)],
     [
       "refunds",
-      database.prepare(`SELECT journal.* FROM refunds CROSS JOIN journal USING (position) ${between}`),
+      prepare(database, `SELECT journal.* FROM refunds CROSS JOIN journal USING (position) ${between}`),
     ],
-    ["cancellations", database.prepare(`SELECT position, number FROM cancellations ${between}`)],
+    ["cancellations", prepare(database, `SELECT position, number FROM cancellations ${between}`)],
   ] as const;
   const withChanges = orderChangesLoader(database);
 

@@ -35,3 +35,12 @@ test("an integer beyond 2^53 counts as damage", () => {
     (error) => toStoreFailure("file", error, false) instanceof StoreDamage,
   );
 });
+
+test("a statement can be used again, and locks nothing, after its iterator has failed", () => {
+  using database = memoryDatabase("CREATE TABLE t (a); INSERT INTO t VALUES ('1'), ('['), (1 << 60)");
+  const select = prepareColumn(database, "SELECT json(a) ->> '$' FROM t WHERE rowid >= ? LIMIT ?");
+  assert.throws(() => [...select.iterate(2, 1)], /malformed JSON/);
+  assert.deepEqual([...select.iterate(1, 1)], [1]);
+  assert.throws(() => [...select.iterate(3, 1)], RangeError);
+  database.exec("DROP TABLE t");
+});

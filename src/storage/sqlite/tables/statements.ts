@@ -8,61 +8,62 @@
  */
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 
-interface Query<Values extends unknown[], Row> {
+/** Nothing verifies the stated types of parameters and rows. */
+interface Statement<Values extends unknown[], Row> {
   get(...values: Values): Row | undefined;
   all(...values: Values): Row[];
   /** Any other use of the statement invalidates the iterator. Until it ends, it holds a read transaction open. */
-  iterate(...values: Values): IteratorObject<Row>;
-}
-
-interface Statement<Values extends unknown[], Row> extends Query<Values, Row> {
+  iterate(...values: Values): Iterable<Row>;
   run(...values: Values): { readonly changes: number; readonly lastInsertRowid: number };
 }
 
-/** Prepares a statement whose rows are arrays. Nothing verifies the stated types of parameters and rows. */
-export const prepareArrays = <Values extends unknown[] = SQLInputValue[], Row = unknown>(
+type Prepare = <Values extends unknown[] = SQLInputValue[], Row = unknown>(
   database: DatabaseSync,
   sql: string,
-) =>
-  database.prepare(sql, { returnArrays: true }) as unknown as Statement<Values, Row> &
-    Pick<StatementSync, "columns">;
+) => Statement<Values, Row>;
 
-/** Prepares a statement whose rows are ordinary objects. Building them from arrays is faster than Node's own rows. */
-export function prepare<Values extends unknown[] = SQLInputValue[], Row = unknown>(
-  database: DatabaseSync,
-  sql: string,
+function withRows<Values extends unknown[], Row>(
+  statement: StatementSync,
+  toRow: (columns: readonly unknown[]) => unknown,
 ): Statement<Values, Row> {
-  const arrays = prepareArrays<Values, unknown[]>(database, sql);
-  let names: readonly string[] = [];
-  function toObject(values: readonly unknown[]): Row {
-    if (names.length !== values.length) names = arrays.columns().map(({ name }) => name);
-    const row: Record<string, unknown> = {};
-    for (let i = 0; i < values.length; i++) row[names[i] as string] = values[i];
-    return row as Row;
-  }
+  statement.setReturnArrays(true);
+  const arrays = statement as unknown as Statement<Values, unknown[]>;
   return {
     get(...values) {
-      const row = arrays.get(...values);
-      return row && toObject(row);
+      const columns = arrays.get(...values);
+      return columns && (toRow(columns) as Row);
     },
-    all: (...values) => arrays.all(...values).map(toObject),
-    iterate: (...values) => arrays.iterate(...values).map(toObject),
+    all: (...values) => arrays.all(...values).map(toRow) as Row[],
+    *iterate(...values) {
+      const rows = arrays.iterate(...values) as IterableIterator<unknown[]>;
+      try {
+        for (const columns of rows) yield toRow(columns) as Row;
+      } catch (error) {
+        // Node does not reset the statement of a failed iterator. It would keep its lock, or fail its next use too.
+        rows.return?.();
+        throw error;
+      }
+    },
     run: (...values) => arrays.run(...values),
   };
 }
 
+/** Prepares a statement whose rows are ordinary objects. Building them from arrays is faster than Node's own rows. */
+export const prepare: Prepare = (database, sql) => {
+  const statement = database.prepare(sql);
+  let names: readonly string[] = [];
+  return withRows(statement, (columns) => {
+    if (names.length !== columns.length) names = statement.columns().map(({ name }) => name);
+    const row: Record<string, unknown> = {};
+    for (let i = 0; i < columns.length; i++) row[names[i] as string] = columns[i];
+    return row;
+  });
+};
+
+export const prepareArrays: Prepare = (database, sql) => withRows(database.prepare(sql), (row) => row);
+
 /** Prepares a query that returns the first column of each row. */
-export function prepareColumn<Values extends unknown[] = SQLInputValue[], Value = unknown>(
-  database: DatabaseSync,
-  sql: string,
-): Query<Values, Value> {
-  const rows = prepareArrays<Values, [Value]>(database, sql);
-  return {
-    get: (...values) => rows.get(...values)?.[0],
-    all: (...values) => rows.all(...values).map((row) => row[0]),
-    iterate: (...values) => rows.iterate(...values).map((row) => row[0]),
-  };
-}
+export const prepareColumn: Prepare = (database, sql) => withRows(database.prepare(sql), (row) => row[0]);
 
 /** Callers share a statement, so none may iterate over it. */
 type SharedStatement = Omit<Statement<SQLInputValue[], unknown>, "iterate">;
@@ -92,10 +93,10 @@ export function transactional<Args extends unknown[], Result>(
   const nested = { begin: "SAVEPOINT s", commit: "RELEASE s", rollback: "ROLLBACK TO s; RELEASE s" };
   return (...args) => {
     const { begin, commit, rollback } = database.isTransaction ? nested : outermost;
-    cachedStatement(database, begin).run();
+    database.exec(begin);
     try {
       const result = work(...args);
-      cachedStatement(database, commit).run();
+      database.exec(commit);
       return result;
     } catch (error) {
       // After some errors, such as a full disk, SQLite has already rolled back.
