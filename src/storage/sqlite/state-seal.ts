@@ -15,7 +15,7 @@ import { schema } from "../../app/schema.ts";
 import { formatHash, type Hash128, HashSum, hash128, parseHash } from "../../lib/hash128.ts";
 import { hasOlderLayout, olderFrameQueries } from "./older/older-layout.ts";
 import type { StateAfterEntry } from "./tables/entry-group.ts";
-import { fileOf, prepareColumn } from "./tables/statements.ts";
+import { fileOf, prepare, prepareColumn } from "./tables/statements.ts";
 import { readUnfinishedCopyHash } from "./tables/tables.ts";
 import { loadedRowsPart, sealMismatch } from "./verify-loaded-rows.ts";
 
@@ -41,7 +41,7 @@ const frameQueries: Readonly<Record<string, string>> = Object.fromEntries([
 
 /** Returns a function that sums the hashes of all rows of these named queries. */
 function queryHasher(database: DatabaseSync, queries: Readonly<Record<string, string>>): () => string {
-  const statements = Object.entries(queries).map(([name, sql]) => [name, database.prepare(sql)] as const);
+  const statements = Object.entries(queries).map(([name, sql]) => [name, prepare(database, sql)] as const);
   return () => {
     const sum = new HashSum();
     for (const [name, statement] of statements)

@@ -123,10 +123,11 @@ export function openFromOtherProcess(file: string, identity?: ReplicaIdentity, c
 /** Whether the file has an older format. False if it is missing or unreadable, which opening it then reports. */
 export function isOlderFile(file: string): boolean {
   try {
+    refuseNonSqliteFile(file);
     using database = openForReading(file);
     return hasOlderLayout(database);
   } catch (error) {
-    if (isSqliteError(error)) return false;
+    if (isSqliteError(error) || error instanceof StoreDamage) return false;
     throw error;
   }
 }

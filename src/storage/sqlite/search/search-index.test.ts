@@ -90,7 +90,7 @@ applyEntry({
   item: { kind: "id", id: itemId(3) },
   uses: [{ item: { kind: "id", id: itemId(1) }, units: 1 }],
 });
-const entriesUnderOldRules = placeOrders(2_100);
+placeOrders(2_100);
 const entriesThroughAdoption = applyEntry({ kind: "adopt-rules", version: correctionsSince });
 applyEntry({ kind: "skip-orders", next: orderNumber(3_000) });
 const entriesThroughSales = placeOrders(400);
@@ -171,9 +171,8 @@ function openDatabase(t: TestContext) {
 test("order searches return the same results before, during and after the search index catches up with earlier orders", async (t) => {
   const { database, store, write } = openDatabase(t);
   // The first transaction finds no state, and so leaves its rows to later steps.
-  write(0, entriesUnderOldRules);
+  const index = write(0, entriesThroughAdoption);
   assert.deepEqual(searchIndexCoverageReader(database)(), { nextOrder: 0, position: 0 });
-  const index = write(entriesUnderOldRules, entriesThroughAdoption);
   await assertMatchesMemoryStore(store, entriesThroughAdoption, [searchFilter("l_1")]);
   index.step();
   assert.ok(index.isBehind);
