@@ -52,6 +52,7 @@ const startupOnlyModules = [
   "src/processes/supervisor/hosts/host-setup.ts",
   "src/replication/external/open-engine.ts",
   "src/storage/archive/shipping/start-archiver.ts",
+  "src/storage/sqlite/check-store.ts",
 ];
 
 /**

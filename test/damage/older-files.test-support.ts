@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 import { openDatabase } from "../../src/storage/sqlite/databases.test-support.ts";
 import { openForReading, type ReplicaIdentity } from "../../src/storage/sqlite/file/database.ts";
-import { type RebuildOptions, rebuildOlderFile } from "../../src/storage/sqlite/older/rebuild-older-file.ts";
+import { type RebuildOptions, rebuildOlderFile } from "../../src/storage/sqlite/rebuild-older-file.ts";
 import { scrub } from "../../src/storage/sqlite/scrub.ts";
 import { fileFormat } from "../../src/storage/sqlite/tables/sql-schema.ts";
 import { prepare, selectValue } from "../../src/storage/sqlite/tables/statements.ts";

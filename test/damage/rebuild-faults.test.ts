@@ -5,6 +5,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { dirname, join } from "node:path";
 import { DatabaseSync, StatementSync } from "node:sqlite";
 import { type TestContext, test } from "node:test";
+import { isDeepStrictEqual } from "node:util";
 import { eventually } from "../../lab/harness/wait.ts";
 import { ResizableDisk, whyCannotMount } from "../../lab/torture/resizable-disk.ts";
 import { testSeed } from "../../scripts/test-seed.ts";
@@ -86,8 +87,13 @@ for (const folder of byDepth(
     withSteps(t, saveImage, () => rebuild(file, { identity }));
     const renamed = steps.indexOf("renameSync");
     assert.deepEqual(steps.slice(renamed - 1, renamed + 2), ["fsyncSync", "renameSync", "fsyncSync"]);
+    let previous: unknown;
     for (const [i, step] of steps.entries()) {
       const image = storeFile(join(images, `${i + 1}`));
+      const names = fs.readdirSync(dirname(image)).filter((name) => name.startsWith("orders"));
+      const files = names.map((name) => [name, readFileSync(join(dirname(image), name))]);
+      if (isDeepStrictEqual(files, previous)) continue;
+      previous = files;
       assert.deepEqual([readStoredIndex(dirname(image)), formatOf(image) === 7], [index, i > renamed], step);
       rebuild(image);
       assertRebuilt(image, rows, step);

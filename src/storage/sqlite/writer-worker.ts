@@ -22,7 +22,7 @@ import { limitPages, openForWriting } from "./file/database.ts";
 import { isDiskFull, threadFailureReport, toStoreFailure } from "./file/file-failure.ts";
 import type { StateSize, ThreadCall, ThreadReport } from "./file/thread-messages.ts";
 import { indexWriter } from "./indexes/index-writer.ts";
-import { type RebuildOptions, rebuildOlderFile } from "./older/rebuild-older-file.ts";
+import { type RebuildOptions, rebuildOlderFile } from "./rebuild-older-file.ts";
 import { type RevenueWriter, revenueWriter } from "./revenue/revenue-writer.ts";
 import { type ChangeIndexWriter, changeIndexWriter } from "./search/change-index.ts";
 import { type SearchWriter, searchWriter } from "./search/search-writer.ts";

@@ -12,8 +12,16 @@ import { bazaarScriptPath } from "../../../lab/harness/processes.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
 import { latestRules } from "../../../src/app/schema.ts";
 import { BazaarClient } from "../../../src/client/index.ts";
+import { readStoredIndex } from "../../../src/storage/sqlite/file/stored-index.ts";
+import { countOrders } from "../../../src/storage/sqlite/order-history.ts";
 import { checkOutRelease, needsRelease, programPaths } from "../../payouts/old-release.ts";
 import { isFullDepth, registerCleanup, startMarket } from "../market.test-support.ts";
+import {
+  compactLogsPast,
+  shortLogOptions,
+  startRecoveryFixture,
+  waitForReplicaMessage,
+} from "../recovery.test-support.ts";
 import { ShopFolder } from "../shop-folder.test-support.ts";
 import { operatorToken, readSettings, restartWithinMs, UpgradeLoad } from "./upgrade-load.test-support.ts";
 
@@ -123,6 +131,32 @@ test("an open market of 2.0 keeps its settings", needsRelease("2.0"), async (t) 
   const operator = new BazaarClient({ url: market.url, token: operatorToken });
   registerCleanup(t, () => operator.close());
   assert.partialDeepStrictEqual(await readSettings(operator), openSettings);
+});
+
+test("an upgraded replica that has fallen behind copies a state of 2.0, and that release still reads how far it is", {
+  ...needsRelease("2.0"),
+}, async (t) => {
+  const release = checkOutRelease(t, "2.0", programPaths);
+  const entry = fileURLToPath(`${release}bin/bazaar.mjs`);
+  const { market, ledger } = await startRecoveryFixture(t, { ...shortLogOptions, entry });
+  await ledger.placeOrders(20);
+  await market.killAndKeepDown("order-1");
+  await compactLogsPast(market, ledger, "order-1");
+  rmSync(entry);
+  symlinkSync(bazaarScriptPath, entry);
+  await market.start("order-1");
+  await waitForReplicaMessage(market, "order-1", /has rebuilt its database/);
+  await waitForReplicaMessage(market, "order-1", /installed the snapshot/);
+  await ledger.verify();
+  await market.stop();
+
+  const old = await import(`${release}src/storage/sqlite/file/stored-index.ts`);
+  const directory = market.replicaDirectory("order-1");
+  assert.ok(readStoredIndex(directory) > 0);
+  assert.equal(old.readStoredIndex(directory), readStoredIndex(directory));
+  const oldHistory = await import(`${release}src/storage/sqlite/order-history.ts`);
+  const times = [[Date.now()]];
+  assert.deepEqual(oldHistory.countOrders(market.data, times), countOrders(market.data, times));
 });
 
 test("the subcommands refuse a market that a version before 2.0 has started, but stop it", {

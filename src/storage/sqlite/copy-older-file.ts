@@ -1,17 +1,17 @@
 /** Fills a new database from one of an older format, with the writer that installs another replica's state. */
 import type { DatabaseSync } from "node:sqlite";
-import { schema } from "../../../app/schema.ts";
-import { equalHash } from "../../../lib/hash128.ts";
-import { type AppendOnlyTable, encodeRange, rowFormats } from "../../store/row-ranges.ts";
-import { indexWriter } from "../indexes/index-writer.ts";
-import { readLoadedState } from "../load-state.ts";
-import { revenueWriter } from "../revenue/revenue-writer.ts";
-import { searchWriter } from "../search/search-writer.ts";
-import { readTable } from "../tables/described-tables.ts";
-import { fileOf, transactional } from "../tables/statements.ts";
-import { countersFromColumns, readRowsFrom, readState } from "../tables/tables.ts";
-import { loadedRowsPart, sealMismatch } from "../verify-loaded-rows.ts";
-import { copyWriter, hashOfInstalledRows, type StateToInstall } from "../write-copy.ts";
+import { schema } from "../../app/schema.ts";
+import { equalHash } from "../../lib/hash128.ts";
+import { type AppendOnlyTable, encodeRange, rowFormats } from "../store/row-ranges.ts";
+import { indexWriter } from "./indexes/index-writer.ts";
+import { readLoadedState } from "./load-state.ts";
+import { revenueWriter } from "./revenue/revenue-writer.ts";
+import { searchWriter } from "./search/search-writer.ts";
+import { readTable } from "./tables/described-tables.ts";
+import { fileOf, transactional } from "./tables/statements.ts";
+import { countersFromColumns, readRowsFrom, readState } from "./tables/tables.ts";
+import { loadedRowsPart, sealMismatch } from "./verify-loaded-rows.ts";
+import { copyWriter, hashOfInstalledRows, type StateToInstall } from "./write-copy.ts";
 
 /** The encoded size of the rows that one transaction copies. */
 const bytesPerTransaction = 1024 * 1024;

@@ -6,23 +6,23 @@
 import { chmodSync, existsSync, renameSync, rmSync, statfsSync, statSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { assert } from "../../../lib/assert.ts";
-import { quoteCommand } from "../../../lib/command-to-type.ts";
-import { OperatingFailure } from "../../../lib/failure.ts";
-import { syncDirectory } from "../../../lib/files/sync-directory.ts";
-import { newStoreFile } from "../file/damage.ts";
+import { assert } from "../../lib/assert.ts";
+import { quoteCommand } from "../../lib/command-to-type.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { syncDirectory } from "../../lib/files/sync-directory.ts";
+import { copyOlderFile, readOlderState } from "./copy-older-file.ts";
+import { newStoreFile } from "./file/damage.ts";
 import {
   type DatabaseOptions,
   isOlderFile,
   limitPages,
   openForWriting,
   openFromOtherProcess,
-} from "../file/database.ts";
-import { tryLockDirectory } from "../file/directory-lock.ts";
-import { isDiskFull, lacksSpace, toReadFailure } from "../file/file-failure.ts";
-import { hasResultCode } from "../tables/sqlite-error.ts";
-import { selectValue } from "../tables/statements.ts";
-import { copyOlderFile, readOlderState } from "./copy-older-file.ts";
+} from "./file/database.ts";
+import { tryLockDirectory } from "./file/directory-lock.ts";
+import { isDiskFull, lacksSpace, toReadFailure } from "./file/file-failure.ts";
+import { hasResultCode } from "./tables/sqlite-error.ts";
+import { selectValue } from "./tables/statements.ts";
 
 export interface RebuildOptions extends DatabaseOptions {
   /** A directory whose lock the replicas on one disk take in turn, so that they do not fill the disk together. */
