@@ -28,6 +28,7 @@ const exceptions: Readonly<Record<string, readonly [lines: number, reason: strin
   "src/client/failure.ts": [1, "It masks a secret in any text."],
   "src/replication/external/port/connection-problem.ts": [2, "The messages are those of Node and OpenSSL."],
   "src/replication/external/postgres/postgres-connect.ts": [2, "The messages are those of the driver."],
+  "src/storage/sqlite/tables/sqlite-error.ts": [1, "The message is Node's."],
 };
 
 test("the patterns find the usual ways to read a message, and pass other uses of one", () => {

@@ -116,7 +116,10 @@ export async function replay(entries: readonly Uint8Array[]): Promise<ReplaySumm
   }
 }
 
-/** The tables that the file formats up to 6 had, and that format 7 lacks or has with other columns. */
+/**
+ * The tables of the file formats up to 6 that format 7 lacks, or has with other columns. The two tables of search texts
+ * were filled only from rules version 10, and so lack the blanks of earlier erasures.
+ */
 const relaidTables = new Set(
   `state rules clock sessions orders order_details answers batches journal returns return_details refunds
   item_orders customer_orders reference_orders answer_keys journal_keys
@@ -126,7 +129,7 @@ const relaidTables = new Set(
   holds hold_sourcing hold_revisions hold_marks webhooks webhook_rotations webhook_options webhook_progress
   sales presales sale_limits sale_pacings sale_wave_counts sale_barriers
   item_defaults item_defaults_bundles item_defaults_sales staged_parts staged_dry_runs access access_privacy
-  waiting_list waiting_list_ranks`.split(/\s+/),
+  waiting_list waiting_list_ranks order_texts event_texts`.split(/\s+/),
 );
 
 /** Leaves out the tables whose layout has changed since the recording. The replay's scrub verifies their rows. */
