@@ -4,6 +4,7 @@ import { chmodSync, readdirSync, readFileSync, statSync, writeFileSync } from "n
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { apply, type Command } from "../../src/app/schema.ts";
+import { listSetAsideData } from "../../src/cli/diagnosis/set-aside-data.ts";
 import { present } from "../../src/lib/assert.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { logIndex, position } from "../../src/lib/units.ts";
@@ -151,10 +152,12 @@ test("an older file with an unfinished copy keeps its own state, drops the copie
   assert.deepEqual(await store.digest(), await source.digest());
 });
 
-test("what an interrupted rebuild has left is deleted, even beside a file of today's format", (t) => {
+test("what an interrupted rebuild has left is listed as a copy of the data, and deleted even beside a file of today's format", async (t) => {
   const file = unpackDatabase(t, "format-14");
   rebuild(file);
   for (const suffix of ["", "-wal", "-journal"]) writeFileSync(newStoreFile(dirname(file)) + suffix, "Ann");
+  const listed = await listSetAsideData(join(file, "../.."));
+  assert.partialDeepStrictEqual(listed, [{ paths: [newStoreFile(dirname(file))], doubt: "rebuilding" }]);
   rebuild(file);
   assert.deepEqual(newFilesBeside(file), []);
 });
