@@ -295,6 +295,11 @@ export class ByteReader {
     throw new DecodeError("a varint is longer than 8 bytes");
   }
 
+  skip(length: number): void {
+    this.#requireBytes(length);
+    this.#offset += length;
+  }
+
   /** A view of the next `length` bytes, not a copy. */
   raw(length: number): Uint8Array {
     this.#requireBytes(length);

@@ -23,7 +23,7 @@ import { prepareQueries, type ReaderQueries } from "../../src/storage/sqlite/que
 import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
 import { scrub } from "../../src/storage/sqlite/scrub.ts";
 import { hashToBlob } from "../../src/storage/sqlite/tables/columns.ts";
-import { prepareColumn } from "../../src/storage/sqlite/tables/statements.ts";
+import { prepareColumn, selectValue } from "../../src/storage/sqlite/tables/statements.ts";
 import { decodeOrder } from "../../src/storage/sqlite/tables/undecoded-order.ts";
 import { entriesWriter, openSampleDatabase } from "../../src/storage/sqlite/write-entries.test-support.ts";
 import type { OrderFilter } from "../../src/storage/store/port.ts";
@@ -194,13 +194,21 @@ test("a flipped bit in any table or index is harmless, or is found by the start 
 test("no flip escapes that SQLite or a row's encoding would overlook", (t) => {
   const file = createDatabase(t);
   const bytes = readFileSync(file);
+  const database = openForReading(file);
+  const padded = selectValue(
+    database,
+    "SELECT records FROM journal WHERE substr(records, -4) = zeroblob(4)",
+  ) as Uint8Array;
+  database.close();
   const firstFreeLeaf = (bytes.readUInt32BE(32) - 1) * bytes.readUInt16BE(16) + 8;
   assertNoneEscapes(t, file, [
     // This makes the file read-only.
     { tree: "(header)", offset: 18, bit: 0 },
     { tree: "(free list)", offset: firstFreeLeaf, bit: 7 },
     { tree: "orders", offset: bytes.indexOf("buysingle") + 4, bit: 1 },
-    { tree: "journal", offset: bytes.indexOf('order":0,"digest"') + 2, bit: 2 },
+    // The first distance in a block, and the padding that an erasure has left. No hash covers either.
+    { tree: "journal", offset: bytes.indexOf(padded), bit: 1 },
+    { tree: "journal", offset: bytes.indexOf(padded) + padded.length - 1, bit: 2 },
     { tree: "webhooks", offset: bytes.lastIndexOf("isHeldUp"), bit: 1 },
   ]);
 });

@@ -1,16 +1,19 @@
 /** Unpacks the databases that releases wrote, and rebuilds them without threads. */
+
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { globSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
+import { formatHash } from "../../src/lib/hash128.ts";
 import { openDatabase } from "../../src/storage/sqlite/databases.test-support.ts";
 import { openForReading, type ReplicaIdentity } from "../../src/storage/sqlite/file/database.ts";
 import { type RebuildOptions, rebuildOlderFile } from "../../src/storage/sqlite/rebuild-older-file.ts";
 import { scrub } from "../../src/storage/sqlite/scrub.ts";
 import { fileFormat } from "../../src/storage/sqlite/tables/sql-schema.ts";
-import { prepare, selectValue } from "../../src/storage/sqlite/tables/statements.ts";
+import { prepare, prepareArrays, selectValue } from "../../src/storage/sqlite/tables/statements.ts";
+import { readRowsFrom } from "../../src/storage/sqlite/tables/tables.ts";
 
 const released = join(import.meta.dirname, "../released");
 export const releasedFolders = globSync("format-*", { cwd: released });
@@ -43,14 +46,24 @@ export function formatOf(file: string): unknown {
 /** Reads the columns that every format has, without the reader of older layouts. */
 export function commonRows(file: string): readonly unknown[] {
   using database = openDatabase(file, { readOnly: true });
-  return [
+  const answers =
+    selectValue(database, "PRAGMA user_version") === fileFormat
+      ? Array.from(readRowsFrom(database, "answers", 0), ({ position, id, body, tick, outcome }) => [
+          ...[position, id.kind === "key" && formatHash(id.key), formatHash(body), tick],
+          outcome.kind === "order" ? outcome.number : null,
+        ])
+      : prepareArrays(
+          database,
+          "SELECT position, lower(hex(key)), lower(hex(body)), tick, order_number FROM answers",
+        ).all();
+  const others = [
     "SELECT log_index, log_term, position, ticks, next_order, next_item, hash, hashes FROM state",
     "SELECT * FROM market",
     "SELECT * FROM sessions",
     "SELECT * FROM cancellations",
     "SELECT number, position, side, total_minor, reference, customer, at FROM orders",
-    "SELECT position, key, body, tick, order_number FROM answers",
   ].map((sql) => database.prepare(sql).all());
+  return [...others, answers];
 }
 
 /** Returns the reported lines. */

@@ -104,7 +104,7 @@ test("a rebuilt file has all its revenue sums and search texts at once", (t) => 
   rebuild(file);
   using database = openDatabase(file);
   const lag = (sql: string) => Number(selectValue(database, `SELECT ${sql}`));
-  assert.equal(lag("(SELECT max(position) FROM journal) - (SELECT position FROM search_mark)"), 0);
+  assert.equal(lag("(SELECT max(last) FROM journal) - (SELECT position FROM search_mark)"), 0);
   assert.ok(lag("(SELECT next_order FROM state) - (SELECT max(next) FROM order_texts)") < 256);
 });
 

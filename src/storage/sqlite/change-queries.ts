@@ -19,7 +19,7 @@ import { orderFinder } from "./indexes/order-finder.ts";
 import { changeRangeFinder } from "./search/change-index.ts";
 import { customerJournalFinder } from "./search/search-finder.ts";
 import { changeSourcesReader } from "./tables/change-sources.ts";
-import { type JournalColumns, journalFromColumns } from "./tables/columns.ts";
+import { readJournalRow } from "./tables/journal-rows.ts";
 import { prepareColumn, transactional } from "./tables/statements.ts";
 
 /**
@@ -40,19 +40,15 @@ export function prepareChangeQuery(
 ): (filter: ChangesFilter) => ChangesPage {
   const { firstOrderAfter, positionFrom, within, stepsBackward } = changeSourcesReader(database);
   const rangesOf = changeRangeFinder(database);
-  const journalRow = database.prepare("SELECT * FROM journal WHERE position = +?");
   const journalPositionAfter = prepareColumn(
     database,
-    "SELECT position FROM journal WHERE position > +? ORDER BY position LIMIT 1",
+    "SELECT last FROM journal WHERE last > +? ORDER BY last LIMIT 1",
   );
   const { ofCustomer } = orderFinder(database);
   const openKeyFinder = keyFinder(database, "journal");
   const journalOf = customerJournalFinder(database);
 
-  const journalAt = (position: number): JournalRow | undefined => {
-    const row = journalRow.get(position) as JournalColumns | undefined;
-    return row && journalFromColumns(row);
-  };
+  const journalAt = (position: number): JournalRow | undefined => readJournalRow(database, position);
 
   const withKey = (key: Hash128, after: number): readonly JournalRow[] =>
     [...openKeyFinder()(key, after)].reverse().flatMap((position) => journalAt(position) ?? []);

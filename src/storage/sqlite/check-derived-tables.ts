@@ -82,7 +82,7 @@ function tableComparer(
   // Leaves out the rows that were written during the scrub, but not those beyond the journal's end.
   const count = prepareColumn(
     database,
-    `SELECT count(*) FROM ${name} WHERE position <= +? OR position > (SELECT ifnull(max(position), 0) FROM journal)`,
+    `SELECT count(*) FROM ${name} WHERE position <= +? OR position > (SELECT ifnull(max(last), 0) FROM journal)`,
   );
   let foundCount = 0;
   return {

@@ -20,8 +20,8 @@ import { correctionsSince, integritySince } from "../../market/versions.ts";
 import { findAllOrders } from "../store/all-pages.test-support.ts";
 import { openForReading } from "./file/database.ts";
 import { Scratch } from "./scratch.test-support.ts";
-import { type JournalColumns, journalFromColumns } from "./tables/columns.ts";
-import { prepare, prepareColumn } from "./tables/statements.ts";
+import { prepareColumn } from "./tables/statements.ts";
+import { readRowsFrom } from "./tables/tables.ts";
 
 const scratch = new Scratch();
 beforeEach(() => scratch.begin());
@@ -159,11 +159,11 @@ test("in a group of many journal rows, each erasure removes the texts before it 
   assert.deepEqual((await store.digest()).problems, []);
   await store.close();
   const database = openForReading(scratch.file);
-  const stored = prepare<[], JournalColumns>(database, "SELECT * FROM journal ORDER BY position").all();
+  const stored = [...readRowsFrom(database, "journal", 0)];
   const indexed = prepareColumn(database, "SELECT position FROM journal_customers ORDER BY position").all();
   database.close();
   const lastVisit = shop.journal.slice(-holdsPerVisit).map((row) => row.position);
-  const withName = stored.filter((row) => /Ann|Bob/.test(JSON.stringify(journalFromColumns(row))));
+  const withName = stored.filter((row) => /Ann|Bob/.test(JSON.stringify(row)));
   assert.equal(stored.length, shop.journal.length);
   assert.deepEqual(
     withName.map((row) => row.position),

@@ -16,13 +16,9 @@ import {
 import { orderHash } from "../../market/tables/rows.ts";
 import { spellingRemover } from "./indexes/customer-spellings.ts";
 import { searchEraser } from "./search/search-eraser.ts";
-import { journalEntries, toColumn } from "./tables/binary-columns.ts";
-import {
-  type JournalColumns,
-  journalFromColumns,
-  type OrderColumns,
-  orderFromColumns,
-} from "./tables/columns.ts";
+import { type OrderColumns, orderFromColumns } from "./tables/columns.ts";
+import { decodeJournalRow } from "./tables/journal-rows.ts";
+import { encodeBriefly, readRecordsAt, shortenRecord } from "./tables/record-blocks.ts";
 
 /** Called for each changed row, with its hash before and after. */
 type RowChangeListener = (before: Hash128, after: Hash128) => void;
@@ -35,7 +31,7 @@ const fillerSql = (column: string): string =>
  * Returns a function that carries out the customer erasures recorded in the given journal rows. Call it inside a
  * transaction. Rows without personal texts stay as they are.
  *
- * Every text is first overwritten in place with filler of the same length. Otherwise copies would survive: when rows
+ * Every text of an order is first overwritten in place with filler of the same length. Otherwise copies would survive: when rows
  * become shorter, SQLite moves other rows within the page, and leaves their old bytes in the page's unused space.
  */
 export function customerEraser(
@@ -47,11 +43,6 @@ export function customerEraser(
   const eraseOrder = database.prepare(
     "UPDATE orders SET customer = NULL, reference = NULL, details = ? WHERE number = +?",
   );
-  const selectRow = database.prepare("SELECT * FROM journal WHERE position = +?");
-  const overwriteRow = database.prepare(
-    `UPDATE journal SET entries = ${fillerSql("entries")} WHERE position = +?`,
-  );
-  const eraseRow = database.prepare("UPDATE journal SET entries = ? WHERE position = +?");
   const removeSpelling = spellingRemover(database);
   const search = searchEraser(database);
   return (journal, changed) => {
@@ -70,16 +61,14 @@ export function customerEraser(
         changed?.(orderHash(order), orderHash(after));
       }
       for (const position of changes) {
-        const columns = selectRow.get(position) as JournalColumns | undefined;
-        if (columns === undefined) continue;
-        const before = journalFromColumns(columns);
+        const [record] = readRecordsAt(database, "journal", [position]);
+        if (record === undefined) continue;
+        const before = decodeJournalRow(record);
         const after = eraseFromJournalRow(schema, before, erased);
-        const entries = toColumn(journalEntries, after.entries, typeof columns.entries !== "string");
-        // An erasure only removes fields, so a row of the same length has not changed.
-        if (entries.length === columns.entries.length) continue;
+        const bytes = encodeBriefly(schema.journalRow, after);
+        if (Buffer.compare(bytes, record.bytes) === 0) continue;
+        shortenRecord(database, "journal", { position, bytes });
         search.journalRow(after);
-        overwriteRow.run(position);
-        shorten.push(() => eraseRow.run(entries, position));
         changed?.(schema.journalHash(before), schema.journalHash(after));
       }
       for (const step of shorten) step();

@@ -85,7 +85,7 @@ test("the search index catches up with the changes of a large hold in steps of b
   const [search, coverage] = [searchWriter(database), searchIndexCoverageReader(database)];
   const bytesBetween = prepareColumn(
     database,
-    "SELECT total(length(entries)) FROM journal WHERE position > ? AND position <= ?",
+    "SELECT total(length(records)) FROM journal WHERE last > ? AND last <= ?",
   );
   assert.equal(coverage().position, 0);
   while (search.isBehind) {

@@ -2,8 +2,9 @@
 
 import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../app/schema.ts";
-import { assert, present } from "../../lib/assert.ts";
+import { present } from "../../lib/assert.ts";
 import type { OrderNumber } from "../../lib/units.ts";
+import { isStoredUnderKey } from "../../market/state/replies-by-key.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import { encodeState } from "../../market/state/state-codec.ts";
 import type { Digest } from "../store/port.ts";
@@ -17,14 +18,10 @@ import { customerErasedFailure, noStateFailure } from "./read-failures.ts";
 import { revenueQuery } from "./revenue/revenue-query.ts";
 import { createPace, type ScrubControl } from "./scrub/pace.ts";
 import { scrub } from "./scrub.ts";
-import {
-  hashFromBlob,
-  type JournalColumns,
-  journalFromColumns,
-  type KeyAnswerColumns,
-  keyAnswerFromColumns,
-} from "./tables/columns.ts";
+import { hashFromBlob, putHash } from "./tables/columns.ts";
 import { streamTable } from "./tables/described-tables.ts";
+import { readJournalRow } from "./tables/journal-rows.ts";
+import { decodeRecord, readRecords, readRecordsAt, storedKeyOf } from "./tables/record-blocks.ts";
 import { prepareColumn, transactional } from "./tables/statements.ts";
 import { readRowsFrom, type StateBounds } from "./tables/tables.ts";
 
@@ -33,7 +30,6 @@ export type ReaderQueries = ReturnType<typeof prepareQueries>;
 export function prepareQueries(database: DatabaseSync) {
   const orders = prepareOrderQueries(database);
   let snapshot: StateBounds | undefined;
-  const journalRow = database.prepare("SELECT * FROM journal WHERE position = +?");
   const countErasures = prepareColumn(database, "SELECT count(*) FROM erasures");
   let erasures: unknown;
   let unsent: Uint8Array[] = [];
@@ -60,12 +56,9 @@ export function prepareQueries(database: DatabaseSync) {
     revenue: revenueQuery(database),
     ordersNumbered: (numbers: readonly number[]) => numbers.map(orders.undecodedByNumber),
     journalRows: (positions: readonly number[]) =>
-      positions.map((position) => {
-        const row = journalRow.get(position) as JournalColumns | undefined;
-        return row && journalFromColumns(row);
-      }),
+      positions.map((position) => readJournalRow(database, position)),
     answers: storedRepliesQuery(database),
-    keysAfter: idempotencyKeysQuery(database),
+    keysAfter: (after: number) => readKeysAfter(database, after),
     digest: (control?: ScrubControl): Digest => scrub(database, control && createPace(control)),
 
     /**
@@ -111,20 +104,19 @@ export function prepareQueries(database: DatabaseSync) {
  * bytes each. Most keys are new, so the result lists only those that were found, each with its index in `keys`.
  */
 function storedRepliesQuery(database: DatabaseSync) {
-  const select = database.prepare("SELECT * FROM answers WHERE position = +? AND key = +?");
   const openFinder = keyFinder(database, "answer");
   return transactional(
     database,
     (keys: Uint8Array): readonly (readonly [place: number, answer: StoredReply])[] => {
-      const bytes = Buffer.from(keys.buffer, keys.byteOffset, keys.byteLength);
       const positionsOf = openFinder();
       const found: [number, StoredReply][] = [];
-      for (let place = 0; place * 16 < bytes.length; place++) {
-        const key = bytes.subarray(place * 16, place * 16 + 16);
-        for (const position of positionsOf(hashFromBlob(key))) {
-          const row = select.get(position, key) as KeyAnswerColumns | undefined;
-          if (row === undefined) continue;
-          found.push([place, keyAnswerFromColumns(row)]);
+      for (let place = 0; place * 16 < keys.length; place++) {
+        const key = hashFromBlob(keys, place * 16);
+        for (const position of positionsOf(key)) {
+          const [record] = readRecordsAt(database, "answers", [position]);
+          const answer = record && decodeRecord(schema.answer, record);
+          if (answer === undefined || !isStoredUnderKey(answer, key)) continue;
+          found.push([place, answer]);
           break;
         }
       }
@@ -133,22 +125,16 @@ function storedRepliesQuery(database: DatabaseSync) {
   );
 }
 
-/**
- * Returns a function that reads the idempotency keys of the replies stored after a position, in batches that take a few
- * milliseconds each.
- */
-function idempotencyKeysQuery(database: DatabaseSync) {
-  const select = database.prepare(
-    "SELECT unhex(group_concat(hex(key), '')) AS keys, max(position) AS last, max(length(key) <> 16) AS isDamaged " +
-      "FROM (SELECT key, position FROM answers WHERE position > +? ORDER BY position LIMIT 10000)",
-  );
-  return (after: number): StoredKeys | undefined => {
-    const found = select.get(after) as (StoredKeys | { readonly last: null }) & {
-      readonly isDamaged: unknown;
-    };
-    // The query returns all keys concatenated. A key of the wrong length would misalign the later ones, and retries
-    // with those keys would be mistaken for new requests.
-    assert(found.isDamaged !== 1, "an idempotency key does not have 16 bytes");
-    return found.last === null ? undefined : found;
-  };
+/** A batch of this many keys takes a few milliseconds. */
+const keysPerRead = 10_000;
+
+/** Reads the next idempotency keys of the replies that are stored after a position. */
+function readKeysAfter(database: DatabaseSync, after: number): StoredKeys | undefined {
+  const keys = new Uint8Array(16 * keysPerRead);
+  let [count, last] = [0, after];
+  for (const record of readRecords(database, "answers", after).take(keysPerRead)) {
+    putHash(keys, 16 * count++, storedKeyOf(record));
+    last = record.position;
+  }
+  return count === 0 ? undefined : { keys: keys.slice(0, 16 * count), last };
 }

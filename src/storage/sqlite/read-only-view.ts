@@ -26,6 +26,7 @@ import { openFromOtherProcess, setUpOrClose } from "./file/database.ts";
 import { toReadFailure } from "./file/file-failure.ts";
 import { prepareOrderQueries } from "./order-queries.ts";
 import { readTable } from "./tables/described-tables.ts";
+import { readJournalRow } from "./tables/journal-rows.ts";
 import { prepareArrays, selectValue, transactional } from "./tables/statements.ts";
 import { allOrderStates, countersFromColumns, readState, readUnfinishedCopyHash } from "./tables/tables.ts";
 
@@ -101,9 +102,8 @@ function readView(database: DatabaseSync): ReadOnlyView | undefined {
       firstIndexWhere(0, nextOrder, (number) => (orderFrom(number)?.position ?? 0) >= wanted),
     );
     if (order?.position === wanted) return order.at;
-    const select =
-      "SELECT at FROM journal WHERE position = +? UNION SELECT at FROM cancellations WHERE position = +?";
-    return selectValue(database, select, wanted, wanted) as number | undefined;
+    const cancelledAt = selectValue(database, "SELECT at FROM cancellations WHERE position = +?", wanted);
+    return (cancelledAt as number | undefined) ?? readJournalRow(database, wanted)?.at;
   };
   // Prepared only once, because no statement is freed until the caller yields to the event loop.
   let readChanges: ReturnType<typeof prepareChangeQuery> | undefined;

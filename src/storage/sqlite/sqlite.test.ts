@@ -229,10 +229,7 @@ describe("the SQLite store's file", () => {
           "UPDATE cancellations SET at = at + 1 WHERE number = (SELECT min(number) FROM cancellations)",
           /the hash of the rows is/,
         ],
-        [
-          "DELETE FROM answers WHERE position = (SELECT max(position) FROM answers)",
-          /the hash of the rows is/,
-        ],
+        ["DELETE FROM answers WHERE last = (SELECT max(last) FROM answers)", /the hash of the rows is/],
       ] as const;
       const untouched = readFileSync(scratch.file);
       for (const [statement, problem] of alterations) {

@@ -5,7 +5,6 @@ import { itemId, logIndex, term } from "../../lib/units.ts";
 import type { RowChanges } from "../../market/state/state.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { sampleRows } from "../store/sample-entries.test-support.ts";
-import { isAboutHold } from "./tables/binary-columns.ts";
 import { changedRowsOf, type SealedGroup } from "./tables/entry-group.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 
@@ -57,7 +56,7 @@ for (const [what, hasHolds, expected] of [
     while (journal.length === 0)
       journal = rows
         .next()
-        .value.journal.filter(({ entries: [first] }) => first && isAboutHold(first) === hasHolds);
+        .value.journal.filter(({ entries: [first] }) => first && "hold" in first === hasHolds);
     const parts = journal
       .slice(0, 1)
       .map((row) => ({ ...row, entries: Array(itemsPerEntry).fill(row.entries[0]) }));

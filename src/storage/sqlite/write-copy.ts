@@ -27,6 +27,7 @@ import type { IndexWriter } from "./indexes/index-writer.ts";
 import { trimRuns } from "./indexes/sorted-runs.ts";
 import { readTable, tableWriter } from "./tables/described-tables.ts";
 import type { StateAfterEntry } from "./tables/entry-group.ts";
+import { removeRecordsAfter } from "./tables/record-blocks.ts";
 import { cachedStatement, transactional } from "./tables/statements.ts";
 import {
   countersFromColumns,
@@ -39,7 +40,12 @@ import {
   readUnfinishedCopyHash,
   type StateBounds,
 } from "./tables/tables.ts";
-import { appendOnlyWriters, sessionAnswersWriter, stateWriter } from "./write-group.ts";
+import {
+  type AppendOnlyWriters,
+  appendOnlyWriters,
+  sessionAnswersWriter,
+  stateWriter,
+} from "./write-group.ts";
 
 /** A copied state to install in the database, and the log entry that it belongs to. */
 export interface StateToInstall {
@@ -72,7 +78,7 @@ export interface CopyWriter {
 
 /** Creates the writer for state copies, and prepares all its statements once. */
 export function copyWriter(database: DatabaseSync, indexes: IndexWriter): CopyWriter {
-  const tables = appendOnlyWriters(database, indexes);
+  const tables: AppendOnlyWriters = appendOnlyWriters(database, indexes);
   const inTransaction = <Args extends unknown[]>(step: (...args: Args) => void) =>
     transactional(database, step, "IMMEDIATE");
   const installState = inTransaction(stateInstaller(database));
@@ -237,14 +243,8 @@ function removeRowsBeyond(database: DatabaseSync, { nextOrder: orders, position 
   subtract("orders", orders);
   for (const table of tablesKeyedByPosition) subtract(table, position);
   database.prepare("DELETE FROM orders WHERE number >= +?").run(orders);
-  for (const table of [
-    ...tablesKeyedByPosition,
-    "returns",
-    "order_events",
-    "payment_events",
-    "refunds",
-    "erasures",
-  ]) {
+  for (const table of ["journal", "answers"] as const) removeRecordsAfter(database, table, position);
+  for (const table of ["cancellations", "returns", "order_events", "payment_events", "refunds", "erasures"]) {
     database.prepare(`DELETE FROM ${table} WHERE position > +?`).run(position);
   }
   trimFulfillments(database, { nextOrder: orders, position });

@@ -1,7 +1,7 @@
 /** Writes the rows of one group of log entries to the SQLite tables, in one transaction. */
 
 import type { DatabaseSync } from "node:sqlite";
-import { schema } from "../../app/schema.ts";
+import { type JournalChange, schema } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { ByteReader, DecodeError } from "../../lib/bytes.ts";
 import { formatHash } from "../../lib/hash128.ts";
@@ -17,14 +17,22 @@ import { fulfillmentWriter } from "./indexes/fulfillment-index.ts";
 import type { IndexWriter } from "./indexes/index-writer.ts";
 import { paymentEventWriter } from "./indexes/payment-index.ts";
 import type { RevenueWriter } from "./revenue/revenue-writer.ts";
+import type { ChangeIndexWriter } from "./search/change-index.ts";
 import { type SearchWriter, searchWriter } from "./search/search-writer.ts";
 import { withSeal } from "./state-seal.ts";
-import { isAboutHold, journalEntries, toColumn } from "./tables/binary-columns.ts";
 import { bulkInsert, type RowWriter } from "./tables/bulk-insert.ts";
 import { hashToBlob } from "./tables/columns.ts";
 import { tableWriter } from "./tables/described-tables.ts";
-import { changedRowsOf, journalOf, type SealedGroup, type StateAfterEntry } from "./tables/entry-group.ts";
+import {
+  journalOf,
+  recordsAt,
+  type SealedGroup,
+  type StateAfterEntry,
+  storedRowsOf,
+} from "./tables/entry-group.ts";
+import { decodeJournalRow } from "./tables/journal-rows.ts";
 import { linesToJson } from "./tables/order-lines-json.ts";
+import { type EncodedRecord, encodeBriefly, recordWriter, storedKeyOf } from "./tables/record-blocks.ts";
 import { transactional } from "./tables/statements.ts";
 
 /** The journal is decoded this many rows at a time, so that few decoded rows are in the heap at once. */
@@ -39,6 +47,7 @@ export function groupWriter(
   indexes: IndexWriter,
   revenue: RevenueWriter,
   search: SearchWriter = searchWriter(database),
+  changes?: ChangeIndexWriter,
 ): (group: SealedGroup) => void {
   const tables = appendOnlyWriters(database, indexes);
   const sessionAnswers = sessionAnswersWriter(database);
@@ -56,20 +65,23 @@ export function groupWriter(
       tables.orders.add(order);
       revenue.add(order);
       search.addOrder(order);
+      changes?.remember(order, [{ kind: "order-placed", order } as JournalChange]);
     }
   }
   function addJournal(group: SealedGroup): void {
-    for (let start = 0; start < group.journal.length; start += journalRowsPerChunk) {
-      const rows = journalOf(group, start, start + journalRowsPerChunk);
-      for (const row of rows) tables.journal.add(row);
-      search.addJournal(rows);
+    const rows: JournalRow[] = [];
+    for (const record of recordsAt(group.rowBytes, group.journal)) {
+      const row = decodeJournalRow(record);
+      tables.journal.addRecord(record, row);
+      changes?.remember(row, row.entries);
+      if (rows.push(row) === journalRowsPerChunk) search.addJournal(rows.splice(0));
     }
+    search.addJournal(rows);
   }
-  function addAnswers(encoded: ByteReader): void {
-    while (encoded.remaining > 0) {
-      const answer = schema.answer.read(encoded);
-      (answer.id.kind === "key" ? tables.answers : sessionAnswers).add(answer);
-    }
+  function addAnswers({ answers, keyedAnswers }: SealedGroup): void {
+    for (const record of recordsAt(answers, keyedAnswers)) tables.answers.addRecord(record);
+    const others = new ByteReader(answers, keyedAnswers.at(-1));
+    while (others.remaining > 0) sessionAnswers.add(schema.answer.read(others));
   }
   return transactional(
     database,
@@ -83,21 +95,30 @@ export function groupWriter(
       tables.journal.end();
       // Erasures come last, because they change rows that must already be in the tables and in the search index.
       if (group.hasErasure) erase(journalOf(group));
-      for (const changes of group.tables) {
-        const writer = present(described.get(changes.table), changes.table);
-        writer.remove(changes.removed);
-        writer.put(changedRowsOf(group, changes));
+      for (const changed of group.tables) {
+        const writer = present(described.get(changed.table), changed.table);
+        writer.remove(changed.removed);
+        writer.putAsStored(storedRowsOf(group, changed));
       }
       for (const { session, first, last } of group.forgotten) forget.run(session, first, last);
-      addAnswers(new ByteReader(group.answers));
+      addAnswers(group);
       tables.answers.end();
       sessionAnswers.end();
       writeState(group.state);
+      changes?.rememberedThrough(group.state.counters.position);
       if (!revenue.isBehind) revenue.step();
     },
     "IMMEDIATE",
   );
 }
+
+/** What the tables of blocks have in addition, to spare the encoding. */
+interface RecordAdders {
+  readonly journal: { addRecord(record: EncodedRecord, row: JournalRow): void };
+  readonly answers: { addRecord(record: EncodedRecord): void };
+}
+
+export type AppendOnlyWriters = { readonly [Table in AppendOnlyTable]: RowWriter<AppendOnlyRows[Table]> };
 
 /**
  * Returns a row writer for each append-only table. Orders must be added in ascending order of number. A second
@@ -106,25 +127,48 @@ export function groupWriter(
 export function appendOnlyWriters(
   database: DatabaseSync,
   indexes: IndexWriter,
-): { readonly [Table in AppendOnlyTable]: RowWriter<AppendOnlyRows[Table]> } {
+): AppendOnlyWriters & RecordAdders {
   // `side` and `shape` each have two possible texts. Bind a flag and let SQL choose the text, because a number is
   // cheaper to bind than a string. For the common text the flag is null, which `bulkInsert` need not bind at all.
   const [side, shape] = ["iif(?, 'sell', 'buy')", "iif(?, 'lines', 'single')"];
   const orders = bulkInsert(database, "orders", ["?", "?", side, shape, "?", "?", "?", "?", "?", "?"]);
   const cancel = database.prepare("INSERT INTO cancellations VALUES (?, ?, ?) ON CONFLICT DO NOTHING");
-  const answers = bulkInsert(database, "answers", Array(8).fill("?"));
-  const record = bulkInsert(database, "journal", ["?", "?", "?"]);
-  /**
-   * Caches the column for the previous journal row's `entries`. Consecutive orders placed with the same API key share
-   * that array, so it is serialized only once.
-   */
-  let last: { readonly entries: JournalRow["entries"]; readonly column: string | Buffer } | undefined;
+  const [journal, answers] = [recordWriter(database, "journal"), recordWriter(database, "answers")];
   const addErasure = database.prepare("INSERT INTO erasures VALUES (?)");
   const addEvent = database.prepare("INSERT INTO order_events VALUES (?, ?)");
   const indexPayments = paymentEventWriter(database);
   const addRefund = database.prepare("INSERT INTO refunds VALUES (?, ?)");
   const fulfillments = fulfillmentWriter(database);
   const addReturn = database.prepare("INSERT INTO returns VALUES (?, ?)");
+  function addJournalRecord(record: EncodedRecord, row: JournalRow): void {
+    journal.add(record);
+    if (row.entries.some(({ kind }) => kind === customerErased.name)) addErasure.run(row.position);
+    for (const change of row.entries) {
+      const key = schema.kindOfChange(change).key?.(change);
+      if (key !== undefined) indexes.journalKeys.add([key, row.position]);
+    }
+    for (const { position, order } of returnsIn([row])) {
+      addReturn.run(position, order);
+      fulfillments.touch(order);
+    }
+    indexPayments(row);
+    for (const event of orderEventsIn([row])) {
+      addEvent.run(event.order, event.position);
+      if (event.kind === "order-refunded") addRefund.run(event.position, event.refundMinor);
+      else if (event.kind === "refund-reversed") addRefund.run(event.position, -event.refundMinor);
+      else if (event.kind === "refund-corrected") {
+        const { withdrawn, replacement, freed } = event;
+        addRefund.run(
+          event.position,
+          replacement.refundMinor + (freed?.refundMinor ?? 0) - (withdrawn?.refundMinor ?? 0),
+        );
+      } else if (event.kind !== "payment-erased") fulfillments.touch(event.order);
+    }
+  }
+  function addAnswerRecord(record: EncodedRecord): void {
+    answers.add(record);
+    indexes.answerKeys.add([storedKeyOf(record), record.position]);
+  }
   return {
     orders: {
       add(order) {
@@ -152,49 +196,18 @@ export function appendOnlyWriters(
       end: fulfillments.end,
     },
     journal: {
-      add(row) {
-        if (row.entries !== last?.entries)
-          last = {
-            entries: row.entries,
-            column: toColumn(journalEntries, row.entries, row.entries.some(isAboutHold)),
-          };
-        record.add([row.position, row.at, last.column]);
-        if (row.entries.some(({ kind }) => kind === customerErased.name)) addErasure.run(row.position);
-        for (const change of row.entries) {
-          const key = schema.kindOfChange(change).key?.(change);
-          if (key !== undefined) indexes.journalKeys.add([key, row.position]);
-        }
-        for (const { position, order } of returnsIn([row])) {
-          addReturn.run(position, order);
-          fulfillments.touch(order);
-        }
-        indexPayments(row);
-        for (const event of orderEventsIn([row])) {
-          addEvent.run(event.order, event.position);
-          if (event.kind === "order-refunded") addRefund.run(event.position, event.refundMinor);
-          else if (event.kind === "refund-reversed") addRefund.run(event.position, -event.refundMinor);
-          else if (event.kind === "refund-corrected") {
-            const { withdrawn, replacement, freed } = event;
-            addRefund.run(
-              event.position,
-              replacement.refundMinor + (freed?.refundMinor ?? 0) - (withdrawn?.refundMinor ?? 0),
-            );
-          } else if (event.kind !== "payment-erased") fulfillments.touch(event.order);
-        }
-      },
+      addRecord: addJournalRecord,
+      add: (row) =>
+        addJournalRecord({ position: row.position, bytes: encodeBriefly(schema.journalRow, row) }, row),
       end() {
-        record.end();
+        journal.end();
         indexes.journalKeys.end();
         fulfillments.end();
       },
     },
     answers: {
-      add(answer) {
-        const { id, position } = answer;
-        if (id.kind !== "key") return;
-        answers.add([position, hashToBlob(id.key), ...answerColumns(answer, isAboutHold), id.place ?? null]);
-        indexes.answerKeys.add([id.key, position]);
-      },
+      addRecord: addAnswerRecord,
+      add: (row) => addAnswerRecord({ position: row.position, bytes: encodeBriefly(schema.answer, row) }),
       end() {
         answers.end();
         indexes.answerKeys.end();
@@ -203,27 +216,17 @@ export function appendOnlyWriters(
   };
 }
 
-/**
- * Converts a stored reply to the values of the columns that `answers` and `session_answers` have in common.
- */
-function answerColumns({ body, tick, outcome }: StoredReply, isBinary?: (reply: object) => boolean) {
-  return [
-    hashToBlob(body),
-    tick,
-    outcome.kind === "order" ? outcome.number : null,
-    outcome.kind === "cancellation" ? outcome.number : null,
-    outcome.kind === "reply"
-      ? toColumn(schema.reply, outcome.reply, isBinary?.(outcome.reply) ?? false)
-      : null,
-  ] as const;
-}
-
 export function sessionAnswersWriter(database: DatabaseSync): RowWriter<StoredReply> {
   const { add, end } = bulkInsert(database, "session_answers", Array(8).fill("?"));
   return {
-    add(answer) {
-      const { id, position } = answer;
-      if (id.kind === "session") add([id.session, id.sequence, position, ...answerColumns(answer)]);
+    add({ id, position, body, tick, outcome }) {
+      if (id.kind !== "session") return;
+      add([
+        ...[id.session, id.sequence, position, hashToBlob(body), tick],
+        outcome.kind === "order" ? outcome.number : null,
+        outcome.kind === "cancellation" ? outcome.number : null,
+        outcome.kind === "reply" ? JSON.stringify(outcome.reply) : null,
+      ]);
     },
     end,
   };

@@ -60,8 +60,8 @@ const sendReport = (message: ThreadReport): void => storePort.postMessage(messag
  */
 const catchUpPauseMs = 50;
 /**
- * A transaction with this many bytes of orders and holds shows that a sale is on. The index of changes then takes only
- * one step in each such pause, and catches up after the sale.
+ * A transaction with this many bytes of orders and holds shows that a sale is on. If the index of changes must read
+ * the tables, it then takes only one step in each such pause, and catches up after the sale.
  */
 const sale = { bytes: 64 * 1024, pauseMs: 3_000 } as const;
 
@@ -154,7 +154,8 @@ const firstLagging = () =>
 function scheduleCatchUp(): void {
   const lagging = firstLagging();
   if (lagging === undefined) return;
-  const yieldsToSale = lagging === changeIndex && performance.now() < saleUntilMs;
+  const yieldsToSale =
+    lagging === changeIndex && !changeIndex.isRemembering && performance.now() < saleUntilMs;
   catchUpTimer ??= setTimeout(
     () => {
       catchUpTimer = undefined;
@@ -187,7 +188,7 @@ function createWriters(opened: DatabaseSync): void {
   revenue = revenueWriter(opened);
   search = searchWriter(opened);
   changeIndex = changeIndexWriter(opened);
-  writeGroup = groupWriter(opened, indexes, revenue, search);
+  writeGroup = groupWriter(opened, indexes, revenue, search, changeIndex);
   stateCopyWriter = copyWriter(opened, indexes);
 }
 

@@ -24,7 +24,9 @@ import {
   Scratch,
   sampleIdentity,
 } from "../scratch.test-support.ts";
+import { hashToBlob } from "../tables/columns.ts";
 import { prepareColumn } from "../tables/statements.ts";
+import { readRowsFrom } from "../tables/tables.ts";
 import { StoreDamage, storeFile } from "./damage.ts";
 import { openForReading, openForWriting } from "./database.ts";
 import { toReadFailure } from "./file-failure.ts";
@@ -94,7 +96,7 @@ describe("a damaged SQLite store", () => {
     [
       "has a stored reply that is newer than its state",
       /the last row of answers has position/,
-      () => alter("UPDATE answers SET position = 99999 WHERE position = (SELECT max(position) FROM answers)"),
+      () => alter("UPDATE answers SET last = 99999 WHERE last = (SELECT max(last) FROM answers)"),
     ],
     [
       "has no state but orders",
@@ -228,17 +230,19 @@ describe("a damaged SQLite store", () => {
     }
   });
 
-  it("listing the stored idempotency keys throws if one of them does not have 16 bytes", async () => {
+  it("listing the stored idempotency keys throws if a block has lost a byte", async () => {
     await createFilledDatabase(scratch, 200);
     const database = openForReading(scratch.file);
     try {
       const { keysAfter } = prepareQueries(database);
-      const stored = prepareColumn(database, "SELECT key FROM answers").all() as Uint8Array[];
+      const stored = Array.from(readRowsFrom(database, "answers", 0), ({ id }) =>
+        id.kind === "key" ? hashToBlob(id.key) : assert.fail(),
+      );
       const found = keysAfter(0);
       assert.deepEqual(found?.keys, new Uint8Array(Buffer.concat(stored)));
       assert.equal(keysAfter(found?.last ?? 0), undefined);
-      alter("UPDATE answers SET key = substr(key, 2) WHERE position = (SELECT min(position) FROM answers)");
-      assert.throws(() => keysAfter(0), /does not have 16 bytes/);
+      alter("UPDATE answers SET records = substr(records, 2) WHERE last = (SELECT min(last) FROM answers)");
+      assert.throws(() => keysAfter(0), /a stored record is malformed/);
     } finally {
       database.close();
     }
@@ -255,8 +259,10 @@ describe("a damaged SQLite store", () => {
   for (const method of ["order", "ordersNumbered"] as const)
     it(`\`${method}\` treats an unparsable event of an order as damage, and stops the replica`, async () => {
       await createFilledDatabase(scratch, 50);
-      alter("UPDATE journal SET entries = '[{' WHERE position = (SELECT min(position) FROM journal)");
-      alter("INSERT OR IGNORE INTO order_events SELECT 3, min(position) FROM journal");
+      alter(
+        "UPDATE journal SET first = last, records = x'0101ff' WHERE last = (SELECT min(last) FROM journal)",
+      );
+      alter("INSERT OR IGNORE INTO order_events SELECT 3, min(last) FROM journal");
       const store = await scratch.open();
       const read = method === "order" ? store.order(orderNumber(3)) : store.ordersNumbered([orderNumber(3)]);
       await assert.rejects(read, failsWithWrongData(/its rows cannot be read/));

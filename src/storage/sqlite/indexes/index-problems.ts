@@ -6,20 +6,18 @@
 import type { DatabaseSync } from "node:sqlite";
 import { schema } from "../../../app/schema.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
-import { fromColumn, journalEntries } from "../tables/binary-columns.ts";
-import { hashFromBlob } from "../tables/columns.ts";
+import { decodeJournalRow } from "../tables/journal-rows.ts";
+import { type BlockTable, type EncodedRecord, readRecords, storedKeyOf } from "../tables/record-blocks.ts";
 import { runIndexes } from "../tables/sql-schema.ts";
-import { prepare, transactional } from "../tables/statements.ts";
+import { transactional } from "../tables/statements.ts";
 import { hasDamagedBlock, type KeyedBlock } from "./block-checksums.ts";
 import { keyFinder } from "./key-finder.ts";
 import { blockView, entryBytes, entryHashAt, entryPlaceAt } from "./sorted-runs.ts";
 
 interface KeyIndex {
   readonly name: Parameters<typeof keyFinder>[1];
-  readonly table: string;
-  /** An SQL expression for the bytes that hold a row's keys, or NULL to skip the row. */
-  readonly column: string;
-  readonly keysIn: (bytes: Uint8Array) => readonly (Hash128 | undefined)[];
+  readonly table: BlockTable;
+  readonly keysIn: (record: EncodedRecord) => readonly (Hash128 | undefined)[];
   readonly problem: string;
 }
 
@@ -27,17 +25,14 @@ const keyIndexes: readonly KeyIndex[] = [
   {
     name: "answer",
     table: "answers",
-    column: "key",
-    keysIn: (bytes) => [hashFromBlob(bytes)],
+    keysIn: (record) => [storedKeyOf(record)],
     problem: "the index of idempotency keys lacks the request",
   },
   {
     name: "journal",
     table: "journal",
-    // Only the changes of holds have keys, and those are stored in binary.
-    column: "iif(typeof(entries) = 'blob', entries, NULL)",
-    keysIn: (bytes) =>
-      fromColumn(journalEntries, bytes).map((change) => schema.kindOfChange(change).key?.(change)),
+    keysIn: (record) =>
+      decodeJournalRow(record).entries.map((change) => schema.kindOfChange(change).key?.(change)),
     problem: "the index of holds lacks the change",
   },
 ];
@@ -78,22 +73,19 @@ function isOutOfOrder({ entries, hash, place }: KeyedBlock): boolean {
 
 function firstUnindexedRow(
   database: DatabaseSync,
-  { name, table, column, keysIn }: KeyIndex,
+  { name, table, keysIn }: KeyIndex,
   through: number,
   pace: () => void,
 ): number | undefined {
-  const select = prepare<[number, number], { bytes: Uint8Array | null; position: number }>(
-    database,
-    `SELECT ${column} AS bytes, position FROM ${table} WHERE position > +? AND position <= +? ORDER BY position LIMIT 1000`,
-  );
   const openFinder = keyFinder(database, name);
   const checkRange = transactional(
     database,
     (after: number): { lost?: number; last?: number | undefined } => {
       const positionsOf = openFinder();
       let last: number | undefined;
-      for (const { bytes, position } of select.iterate(after, through)) {
-        for (const key of bytes === null ? [] : keysIn(bytes))
+      for (const record of readRecords(database, table, after, through).take(1_000)) {
+        const { position } = record;
+        for (const key of keysIn(record))
           if (key && ![...positionsOf(key, position - 1, position + 1)].includes(position))
             return { lost: position };
         last = position;

@@ -6,9 +6,11 @@
  *
  * To change a released table, raise `fileFormat`, and let a view here present the old table as the new one.
  */
+
 import type { DatabaseSync } from "node:sqlite";
 import { allTablesSql, fileFormat } from "../tables/sql-schema.ts";
 import { prepareColumn, selectValue } from "../tables/statements.ts";
+import { selectEncoded } from "./older-records.ts";
 
 export const oldestFileFormat = 3;
 
@@ -90,12 +92,16 @@ export function presentOlderLayout(database: DatabaseSync): void {
     const isKept = requiredTables.test(name) || (existing.has(name) && !replacedNames.test(name));
     const table = splitTables[name];
     if (!isKept) database.exec(`CREATE TEMP ${declaration}`);
-    else if (table !== undefined) database.exec(joinedViewSql(name, table, existing));
+    else {
+      const plain = `SELECT * FROM main.${name}`;
+      const select = selectEncoded(database, name, table ? joinedSql(name, table, existing) : plain);
+      if (select !== plain) database.exec(`CREATE TEMP VIEW ${name} AS ${select}`);
+    }
   }
 }
 
 /** Uses subqueries, which SQLite runs only for the columns that a query reads. With joins, `max(number)` would scan. */
-function joinedViewSql(
+function joinedSql(
   name: string,
   { key, sideKey, columns }: SplitTable,
   existing: ReadonlySet<unknown>,
@@ -104,7 +110,7 @@ function joinedViewSql(
     const select = `SELECT side.${column} FROM main.${table} AS side WHERE side.${sideKey} = own.${key}`;
     return `${existing.has(table) ? `ifnull((${select}), ${absent})` : absent} AS ${newName}`;
   });
-  return `CREATE TEMP VIEW ${name} AS SELECT own.*, ${added.join()} FROM main.${name} AS own`;
+  return `SELECT own.*, ${added.join()} FROM main.${name} AS own`;
 }
 
 /** The queries whose rows an older file's seal covers as its frame (state-seal.ts). */

@@ -15,12 +15,8 @@ import {
 } from "../../../market/revenue/revenue-sums.ts";
 import { countParts } from "../../../market/tables/order-line.ts";
 import type { OrderRow, OrderState } from "../../../market/tables/rows.ts";
-import {
-  type JournalColumns,
-  journalFromColumns,
-  type OrderStateColumns,
-  orderStateFromColumns,
-} from "../tables/columns.ts";
+import { type OrderStateColumns, orderStateFromColumns } from "../tables/columns.ts";
+import { readJournalRow } from "../tables/journal-rows.ts";
 import { orderChangesLoader } from "../tables/order-changes.ts";
 import { prepare, prepareArrays, prepareColumn } from "../tables/statements.ts";
 import type { StateBounds } from "../tables/tables.ts";
@@ -94,16 +90,15 @@ interface RefundedOrder {
   readonly refunds: ReadonlyMap<number, readonly RefundForRevenue[]>;
 }
 
-/**
- * A database row that records a refund. Rows of returns and cancellations have the order's number in a column. Other
- * refunds are journal rows, which have it inside their encoded event.
- */
-type RefundColumns = { readonly position: number; readonly number: number } | JournalColumns;
+/** A row that records a refund. Only returns and cancellations have the order's number outside the journal. */
+interface RefundColumns {
+  readonly position: number;
+  readonly number?: number;
+}
 
-const orderNumberOf = (row: RefundColumns): number =>
-  "number" in row
-    ? row.number
-    : present(orderEventsIn([journalFromColumns(row)])[0], "a refund's event").order;
+const orderNumberOf = (database: DatabaseSync, { position, number }: RefundColumns): number =>
+  number ??
+  present(orderEventsIn([present(readJournalRow(database, position), "a refund")])[0], "its event").order;
 
 /**
  * Returns a function that reads the next orders and refunds from the database, and adds them to the in-memory revenue
@@ -122,10 +117,7 @@ export function createRevenueSummer(
   const between = "WHERE position > +? AND position <= +? ORDER BY position";
   const refundTables = [
     ["returns", prepare(database, `SELECT position, number FROM returns ${between}`)],
-    [
-      "refunds",
-      prepare(database, `SELECT journal.* FROM refunds CROSS JOIN journal USING (position) ${between}`),
-    ],
+    ["refunds", prepare(database, `SELECT position FROM refunds ${between}`)],
     ["cancellations", prepare(database, `SELECT position, number FROM cancellations ${between}`)],
   ] as const;
   const withChanges = orderChangesLoader(database);
@@ -160,7 +152,7 @@ export function createRevenueSummer(
     for (const [table, rows] of refundTables)
       for (const row of rows.iterate(mark[table], end?.[table] ?? position) as Iterable<RefundColumns>) {
         if (unsummed.work >= workEnd) return false;
-        const number = orderNumberOf(row);
+        const number = orderNumberOf(database, row);
         const found = known.get(number) ?? lookUp(number);
         known.set(number, found);
         for (const refund of present(found.refunds.get(row.position), `a refund of order ${number}`))

@@ -142,14 +142,23 @@ test("an item's orders, and changes by item, by period and backward equal a scan
   for (let seed = testSeed; seed < testSeed + byDepth(2, 30, 60); seed++) {
     const [shop, model, database] = [drawnShop(seed), openMemoryStore(), createMemoryDatabase()];
     t.after(() => database.close());
-    const write = groupWriter(database, indexWriter(database), revenueWriter(database));
     const queries = prepareQueries(database);
+    const start = () => {
+      const index = changeIndexWriter(database, { lagMax: 0, stepMs: shop.pick([0, 0, 1_000]) });
+      // Without the last argument, the index finds nothing in memory.
+      const told = shop.pick([index, index, undefined]);
+      return {
+        index,
+        write: groupWriter(database, indexWriter(database), revenueWriter(database), undefined, told),
+      };
+    };
+    let { index, write } = start();
     for (let round = 0; round < 8; round++) {
       const [entries, group] = [shop.draw(50), new EntryGroup()];
       for (const rows of entries) group.add(logIndex(rows.counters.position), term(1), rows);
       write(group.seal());
       append(model, entries);
-      const index = changeIndexWriter(database, { lagMax: 0, stepMs: shop.pick([0, 0, 1_000]) });
+      if (shop.below(3) === 0) ({ index, write } = start());
       for (let steps = shop.below(60); steps > 0; steps--) transactional(database, index.step)();
       await assertEqualsScan(readerOf(queries), model, shop, `BAZAAR_TEST_SEED=${seed}, round ${round}`);
     }

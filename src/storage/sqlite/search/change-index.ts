@@ -7,13 +7,17 @@
  *   nothing about clocks: a wrong time only begins another stretch.
  * - `change_mark` is the position up to which both are complete. Readers scan the changes after it.
  *
- * No order waits for this index. The writer thread builds it from stored rows, in short steps between its transactions.
- * So a rebuilt file, a restored backup and a copied state can be used at once: their mark is merely low.
+ * No order waits for this index. The writer thread builds it in short steps between its transactions. It remembers what
+ * it has just written, and reads older rows from the tables. So a rebuilt file, a restored backup and a copied state can be used at once: their mark is merely low.
  */
 import type { DatabaseSync } from "node:sqlite";
 import { type JournalChange, schema } from "../../../app/schema.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
-import { type ChangesFilter, mergeByPosition } from "../../../market/state/changes-page.ts";
+import {
+  type ChangeSources,
+  type ChangesFilter,
+  mergeByPosition,
+} from "../../../market/state/changes-page.ts";
 import { linePartsOf } from "../../../market/tables/order-line.ts";
 import { itemsSoldWithoutShipping } from "../../store/order-matches.ts";
 import { isBlockDamage } from "../indexes/block-checksums.ts";
@@ -23,7 +27,7 @@ import { uniteDescending } from "../indexes/payment-index.ts";
 import { runWriter } from "../indexes/run-writer.ts";
 import { ascendingRunSearcher, liveRunsReader, runSearcher } from "../indexes/sorted-runs.ts";
 import { changeSourcesReader, type PositionRange } from "../tables/change-sources.ts";
-import { prepare, prepareArrays, prepareColumn } from "../tables/statements.ts";
+import { prepare, prepareArrays, prepareColumn, selectValue } from "../tables/statements.ts";
 
 export const changeMarkSql = "ifnull((SELECT position FROM change_mark), 0)";
 
@@ -35,7 +39,7 @@ export const hashOfUse = (item: number, shippingMissed: boolean): number =>
   hashOfItem(item + (shippingMissed ? 2 : 1) * 2 ** 32);
 
 /** The hashes under which a row is indexed. A change of an item's price is also listed with those of its stock. */
-export function hashesOfRow({ changes }: ChangeRow): readonly number[] {
+export function hashesOfRow({ changes }: Pick<ChangeRow, "changes">): readonly number[] {
   const hashes: number[] = [];
   for (const change of changes as readonly JournalChange[]) {
     for (const { id } of schema.movements(change)) hashes.push(hashOfItem(id));
@@ -56,10 +60,24 @@ export interface Stretch {
   readonly hour: number;
 }
 
+interface IndexedRow {
+  readonly position: number;
+  readonly at: number;
+  readonly hashes: readonly number[];
+}
+
+/** Beyond this many hashes, the rows are forgotten, and read from the tables later. */
+const rememberedHashesMax = 200_000;
+
 /** Create a new writer after a transaction has failed. */
 export interface ChangeIndexWriter {
   /** Whether `step` should be called. */
   readonly isBehind: boolean;
+  /** Whether the next step finds nearly all rows in memory, and so catches up cheaply. */
+  readonly isRemembering: boolean;
+  /** Call it for each new order and each new row of the journal, and then `rememberedThrough`. */
+  remember(row: Pick<ChangeRow, "position" | "at">, changes: ChangeRow["changes"]): void;
+  rememberedThrough(position: number): void;
   /** Indexes the next changes. Call it in a transaction. If it meets a damaged block, it empties the index. */
   step(): void;
 }
@@ -83,27 +101,74 @@ export function changeIndexWriter(
   const sources = changeSourcesReader(database);
   let runs = runWriter(database, "change");
 
-  /** Returns the new mark. */
-  function index(range: PositionRange): number {
-    const untilMs = performance.now() + stepMs;
-    let [stretch, mark] = [lastStretch.get(), range[1]];
-    for (const row of mergeByPosition(schema, sources.within(range))) {
-      const [{ position }, hour] = [row, hourOf(row.at)];
-      for (const hash of hashesOfRow(row)) runs.put(hash, position);
+  const nothingAfter = (after: number) => ({ after, through: after, rows: [] as IndexedRow[], hashCount: 0 });
+  /** The orders and rows of the journal in this range of positions. Undefined until the index has caught up again. */
+  let remembered: ReturnType<typeof nothingAfter> | undefined = nothingAfter(
+    Number(selectValue(database, "SELECT position FROM state") ?? 0),
+  );
+
+  function* storedRows(from: ChangeSources): Iterable<IndexedRow> {
+    for (const row of mergeByPosition(schema, from))
+      yield { position: row.position, at: row.at, hashes: hashesOfRow(row) };
+  }
+
+  /** Returns the position after which time ran out, if it did. */
+  function add(rows: Iterable<IndexedRow>, untilMs?: number): number | undefined {
+    let [stretch, stoppedAt] = [lastStretch.get(), undefined as number | undefined];
+    for (const { position, at, hashes } of rows) {
+      const hour = hourOf(at);
+      for (const hash of hashes) runs.put(hash, position);
       if (stretch !== undefined && stretch.hour !== hour) putStretch.run(stretch);
       stretch = { first: stretch?.hour === hour ? stretch.first : position, last: position, hour };
-      if (performance.now() < untilMs) continue;
-      mark = position;
+      if (untilMs === undefined || performance.now() < untilMs) continue;
+      stoppedAt = position;
       break;
     }
     if (stretch !== undefined) putStretch.run(stretch);
+    return stoppedAt;
+  }
+
+  /** Returns the new mark. */
+  function index([mark, through]: PositionRange): number {
+    const recent =
+      remembered?.through === through && remembered.after >= mark ? remembered : nothingAfter(through);
+    const stoppedAt = add(storedRows(sources.within([mark, recent.after])), performance.now() + stepMs);
+    if (stoppedAt === undefined) {
+      const cancellations = storedRows({
+        ...sources.within([recent.after, through]),
+        orders: [],
+        journal: [],
+      });
+      add([...recent.rows, ...cancellations].sort((a, b) => a.position - b.position));
+      remembered = nothingAfter(through);
+    }
     runs.end();
-    return mark;
+    return stoppedAt ?? through;
   }
 
   return {
     get isBehind() {
       return unindexed.get() !== undefined;
+    },
+    get isRemembering() {
+      return (
+        remembered !== undefined && remembered.after - (unindexed.get()?.[0] ?? remembered.after) <= lagMax
+      );
+    },
+    remember({ position, at }, changes) {
+      if (remembered === undefined) return;
+      try {
+        const hashes = hashesOfRow({ changes });
+        remembered.rows.push({ position, at, hashes });
+        remembered.hashCount += 1 + hashes.length;
+      } catch {
+        // A bug in this index must not stop the write. A later step meets it again, and reports it.
+        remembered.hashCount = Number.POSITIVE_INFINITY;
+      }
+      if (remembered.hashCount > rememberedHashesMax) remembered = undefined;
+    },
+    rememberedThrough(position) {
+      if (remembered !== undefined) remembered.through = position;
     },
     step() {
       const range = unindexed.get();

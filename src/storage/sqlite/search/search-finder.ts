@@ -2,14 +2,16 @@
  * Scans the search index for orders and journal rows. The results may include rows that do not match, so the caller
  * must check each. Use it within one transaction.
  */
+
 import { isAscii } from "node:buffer";
 import type { DatabaseSync } from "node:sqlite";
+import { present } from "../../../lib/assert.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
 import { foldForSearch, searchPattern } from "../../../market/values/search-text.ts";
 import type { OrderFilter } from "../../store/port.ts";
 import { type FindOrders, iterateInChunks, numbersPerChunk } from "../indexes/order-finder.ts";
-import { type JournalColumns, journalFromColumns } from "../tables/columns.ts";
+import { readJournalRow } from "../tables/journal-rows.ts";
 import { prepare, prepareColumn } from "../tables/statements.ts";
 import { readRowsFrom, type StateBounds } from "../tables/tables.ts";
 import { customerHash, searchIndexCoverageReader } from "./search-tables.ts";
@@ -89,7 +91,7 @@ export function searchFinder(database: DatabaseSync): SearchFinder {
     "SELECT number, text FROM order_events CROSS JOIN event_texts USING (position) " +
       "WHERE number >= +? AND number < +? AND (instr(text, ?) OR length(text) < octet_length(text))",
   );
-  const journalAfter = database.prepare("SELECT 1 FROM journal WHERE position > +? LIMIT 1");
+  const journalAfter = database.prepare("SELECT 1 FROM journal WHERE last > +? LIMIT 1");
 
   function* find(
     scans: readonly BlockScan[],
@@ -146,10 +148,9 @@ export function customerJournalFinder(
     database,
     "SELECT position FROM journal_customers WHERE position > +? AND position <= +? AND hash = +? ORDER BY position",
   );
-  const selectRow = prepare(database, "SELECT * FROM journal WHERE position = +?");
   return function* (customer, after, bounds) {
     for (const position of selectPositions.all(after, bounds.position, customerHash(customer)))
-      yield journalFromColumns(selectRow.get(position) as JournalColumns);
+      yield present(readJournalRow(database, position), "a customer's change");
     yield* readRowsFrom(database, "journal", Math.max(after, extent().position), bounds);
   };
 }

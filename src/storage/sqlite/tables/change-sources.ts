@@ -11,19 +11,19 @@ import { readRowsFrom } from "./tables.ts";
 /** The positions above `after`, up to and including `through`. */
 export type PositionRange = readonly [after: number, through: number];
 
-/** A backward read holds this many rows of each table in memory. One row of the journal may change every item. */
+/** A backward read holds this many rows or blocks of each table in memory. One row of the journal may change every item. */
 const rowsPerBackwardStep = 8;
 
 export function changeSourcesReader(database: DatabaseSync) {
   const pluck = (sql: string) => prepareColumn<number[], number>(database, sql);
   const orderCount = pluck("SELECT next_order FROM state");
   const positionFrom = pluck("SELECT position FROM orders WHERE number >= +? ORDER BY number LIMIT 1");
-  const stepBelow = (table: string, key: string) =>
+  const stepBelow = (table: string, key: string, position = "position") =>
     pluck(
-      `SELECT position FROM ${table} WHERE ${key} < +? ORDER BY ${key} DESC LIMIT 1 OFFSET ${rowsPerBackwardStep}`,
+      `SELECT ${position} FROM ${table} WHERE ${key} < +? ORDER BY ${key} DESC LIMIT 1 OFFSET ${rowsPerBackwardStep}`,
     );
   const orderStep = stepBelow("orders", "number");
-  const otherSteps = [stepBelow("cancellations", "position"), stepBelow("journal", "position")];
+  const otherSteps = [stepBelow("cancellations", "position"), stepBelow("journal", "last", "last")];
   const selectOrder = prepare<[number], OrderStateColumns>(
     database,
     "SELECT * FROM order_states WHERE number = +?",

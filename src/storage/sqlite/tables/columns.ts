@@ -1,16 +1,13 @@
 /** Converts the market's values to SQL columns and back. Hashes are blobs; order lines are JSON. */
 
-import { schema } from "../../../app/schema.ts";
 import { assert } from "../../../lib/assert.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { orderNumber, position, ticks } from "../../../lib/units.ts";
-import type { JournalRow } from "../../../market/changes/change.ts";
 import type { Outcome, StoredReply } from "../../../market/state/reply.ts";
 import type { OrderDetails } from "../../../market/tables/order-details.ts";
 import type { OrderLine } from "../../../market/tables/order-line.ts";
 import type { CancellationRow, OrderRow, OrderState } from "../../../market/tables/rows.ts";
 import type { StoredReplyId } from "../../../market/values/request-id.ts";
-import { fromColumn, journalEntries } from "./binary-columns.ts";
 
 /**
  * Writes a 128-bit hash into `bytes`, most significant byte first, so that SQLite's `hex()` returns the same text as
@@ -99,27 +96,13 @@ export function cancellationFromColumns(row: CancellationColumns): CancellationR
   return { order: orderNumber(row.number), position: position(row.position), at: checkedInteger(row.at) };
 }
 
-export interface JournalColumns {
-  readonly position: number;
-  readonly at: number;
-  readonly entries: string | Uint8Array;
-}
-
-export function journalFromColumns(row: JournalColumns): JournalRow {
-  return {
-    position: position(row.position),
-    at: checkedInteger(row.at),
-    entries: fromColumn(journalEntries, row.entries),
-  };
-}
-
 export interface AnswerColumns {
   readonly body: Uint8Array;
   readonly tick: number;
   readonly position: number;
   readonly order_number: number | null;
   readonly cancelled_number: number | null;
-  readonly reply: string | Uint8Array | null;
+  readonly reply: string | null;
 }
 
 export function answerFromColumns(id: StoredReplyId, row: AnswerColumns): StoredReply {
@@ -132,26 +115,11 @@ export function answerFromColumns(id: StoredReplyId, row: AnswerColumns): Stored
   };
 }
 
-/**
- * A row of the table that stores replies by idempotency key. A batch has one key but a reply for each order, so `place`
- * is the order's index in the batch. It is null for other requests.
- */
-export interface KeyAnswerColumns extends AnswerColumns {
-  readonly key: Uint8Array;
-  readonly place: number | null;
-}
-
-export function keyAnswerFromColumns(row: KeyAnswerColumns): StoredReply {
-  const key = hashFromBlob(row.key);
-  const { place } = row;
-  return answerFromColumns(place === null ? { kind: "key", key } : { kind: "key", key, place }, row);
-}
-
 function outcomeFromColumns(row: AnswerColumns): Outcome {
   if (row.order_number !== null) return { kind: "order", number: orderNumber(row.order_number) };
   if (row.cancelled_number !== null) {
     return { kind: "cancellation", number: orderNumber(row.cancelled_number) };
   }
   assert(row.reply !== null, "an answer is an order's number or a reply");
-  return { kind: "reply", reply: fromColumn(schema.reply, row.reply) };
+  return { kind: "reply", reply: JSON.parse(row.reply) };
 }

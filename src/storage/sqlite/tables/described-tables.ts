@@ -1,6 +1,6 @@
 /**
  * Generates the SQL for the tables that features declare (market/tables/table.ts): how they are created, written and
- * read.
+ * read. A table with its own `storage` grows with a sale, and has its encoded rows in one column.
  */
 
 import type { DatabaseSync } from "node:sqlite";
@@ -11,6 +11,7 @@ import type { KeyPrefix } from "../../../market/tables/keyed-rows.ts";
 import type { KeyPart, Table } from "../../../market/tables/table.ts";
 import { bulkInsert, type SqlValue } from "./bulk-insert.ts";
 import { checkedInteger, hashFromBlob, hashToBlob } from "./columns.ts";
+import { decodeRecord, type EncodedRecord, encodeBriefly } from "./record-blocks.ts";
 import { prepare, prepareArrays, prepareColumn } from "./statements.ts";
 
 interface Column {
@@ -63,7 +64,8 @@ function deriveColumns(
   });
 }
 
-function deriveLayout({ name: table, row, key, columns: named = {} }: Table): TableLayout {
+/** The layout with a column for each field. */
+export function layoutOfFields({ name: table, row, key, columns: named = {} }: Table): TableLayout {
   const names = new Map(Object.entries(named).map(([name, field]) => [field, name]));
   const columns = deriveColumns(present(row.fields, `a record as the row of ${table}`), [], names);
   const nameOf = (field: string | undefined): string =>
@@ -74,6 +76,16 @@ function deriveLayout({ name: table, row, key, columns: named = {} }: Table): Ta
   for (const field of names.keys()) nameOf(field);
   return { columns, key: key.map(nameOf) };
 }
+
+const encodedLayout: TableLayout = {
+  key: ["position"],
+  columns: [
+    { name: "position", path: ["position"], format: columnFormats.integer, isRequired: true },
+    { name: "bytes", path: ["bytes"], format: { ...columnFormats.bytes, read: identity }, isRequired: true },
+  ],
+};
+
+const deriveLayout = (table: Table): TableLayout => (table.storage ? encodedLayout : layoutOfFields(table));
 
 const quoteIdentifier = (name: string): string => `"${name}"`;
 
@@ -97,6 +109,8 @@ function columnValue({ path, format }: Column, row: unknown): SqlValue {
 export interface TableWriter {
   /** Inserts or replaces rows. Each row may occur only once in a call. */
   put(rows: Iterable<unknown>): void;
+  /** Like `put`, but the rows of a table with its own `storage` are given as `EncodedRecord`s. */
+  putAsStored(rows: Iterable<unknown>): void;
   remove(keys: readonly KeyPrefix[]): void;
   clear(): void;
 }
@@ -114,11 +128,17 @@ export function tableWriter(database: DatabaseSync, table: Table): TableWriter {
   const removeByFirstParts = database.prepare(`${deleteWhere} IN (SELECT value FROM json_each(?))`);
   const removeByBothParts =
     second === undefined ? undefined : prepare<unknown[]>(database, `${deleteWhere} = +? AND ${second} = +?`);
+  function putAsStored(rows: Iterable<unknown>): void {
+    for (const row of rows) replace.add(columns.map((column) => columnValue(column, row)));
+    replace.end();
+  }
+  const encode = (row: unknown): EncodedRecord => ({
+    position: (row as EncodedRecord).position,
+    bytes: encodeBriefly(table.row, row).slice(),
+  });
   return {
-    put(rows) {
-      for (const row of rows) replace.add(columns.map((column) => columnValue(column, row)));
-      replace.end();
-    },
+    put: (rows) => putAsStored(table.storage ? Iterator.from(rows).map(encode) : rows),
+    putAsStored,
     remove(keys) {
       const firstParts: KeyPart[] = [];
       for (const prefix of keys)
@@ -159,18 +179,23 @@ export function* readTable<Row>(database: DatabaseSync, table: Table<Row>, part?
           part.limit,
         );
   for (const values of found as Iterable<readonly SqlValue[]>) {
-    const row: Record<string, unknown> = {};
-    for (let i = 0; i < columns.length; i++) {
-      if (values[i] === null) continue;
-      const { path, format } = columns[i] as Column;
-      let parent = row;
-      for (let depth = 0; depth < path.length - 1; depth++) {
-        const field = path[depth] as string;
-        parent[field] ??= {};
-        parent = parent[field] as Record<string, unknown>;
-      }
-      parent[path.at(-1) as string] = format.read(values[i] as never);
-    }
-    yield row as Row;
+    const row = rowFromValues(columns, values);
+    yield table.storage ? decodeRecord(table.row, row as EncodedRecord) : (row as Row);
   }
+}
+
+export function rowFromValues(columns: readonly Column[], values: readonly unknown[]): object {
+  const row: Record<string, unknown> = {};
+  for (let i = 0; i < columns.length; i++) {
+    if (values[i] === null) continue;
+    const { path, format } = columns[i] as Column;
+    let parent = row;
+    for (let depth = 0; depth < path.length - 1; depth++) {
+      const field = path[depth] as string;
+      parent[field] ??= {};
+      parent = parent[field] as Record<string, unknown>;
+    }
+    parent[path.at(-1) as string] = format.read(values[i] as never);
+  }
+  return row;
 }

@@ -4,7 +4,7 @@
  * reply that its front-end acknowledges quickly. A row that changes several times, such as an item, is written once, in
  * its latest state.
  *
- * Orders, holds, buyers, and replies to requests with idempotency keys are encoded when they are added, so that
+ * Orders, holds, buyers, the journal, and replies to requests with idempotency keys are encoded when they are added, so that
  * sealing a group does not block the event loop. They are kept only in encoded form. Many thousands of objects that
  * live for some tens of milliseconds would grow the heap and keep the garbage collector busy, and few of them are read
  * again so soon.
@@ -32,7 +32,8 @@ import { countParts } from "../../../market/tables/order-line.ts";
 import type { CancellationRow, OrderRow, ReturnRow } from "../../../market/tables/rows.ts";
 import { orderRow } from "../../../market/tables/rows.ts";
 import type { Counters } from "../../../market/values/counters.ts";
-import { isAboutHold } from "./binary-columns.ts";
+import { decodeJournalRow } from "./journal-rows.ts";
+import { decodeRecord, type EncodedRecord } from "./record-blocks.ts";
 
 /** The state after a log entry, apart from the rows of tables. */
 export interface StateAfterEntry {
@@ -52,9 +53,12 @@ interface SequenceRange {
   last: number;
 }
 
+/** Three numbers for each encoded row: its position, and where its bytes start and end. */
+type RecordPlaces = readonly number[];
+
 interface SealedChanges extends Omit<TableChanges, "rows"> {
-  /** The rows of a table with its own `storage` are offsets in the group's `rowBytes`. */
-  readonly rows: ColumnarRecords | readonly number[];
+  /** The rows of a table with its own `storage` are in the group's `rowBytes`. */
+  readonly rows: ColumnarRecords | RecordPlaces;
 }
 
 /**
@@ -66,12 +70,14 @@ export interface SealedGroup {
   /** The new orders, encoded as `orderRow`, one after another. */
   readonly orders: Uint8Array;
   readonly cancellations: readonly CancellationRow[];
-  /** The journal's new rows. A number is the offset of an encoded row in `rowBytes`. */
-  readonly journal: readonly (JournalRow | number)[];
+  /** The journal's new rows, in `rowBytes`. */
+  readonly journal: RecordPlaces;
   readonly rowBytes: Uint8Array;
   readonly hasErasure: boolean;
   /** The new stored replies, encoded one after another with `schema.answer`. */
   readonly answers: Uint8Array;
+  /** Those that are stored under idempotency keys. They come first. */
+  readonly keyedAnswers: RecordPlaces;
   readonly tables: readonly SealedChanges[];
   /**
    * Stored replies that an earlier group wrote to the database, and that must now be deleted. They are given as ranges
@@ -80,29 +86,40 @@ export interface SealedGroup {
   readonly forgotten: readonly Readonly<SequenceRange>[];
 }
 
-/** Decodes the group's journal rows, or those from index `start` up to, but not including, `end`. */
-export const journalOf = ({ journal, rowBytes }: SealedGroup, start?: number, end?: number): JournalRow[] =>
-  journal
-    .slice(start, end)
-    .map((row) => (typeof row === "number" ? schema.journalRow.read(new ByteReader(rowBytes, row)) : row));
+export function* recordsAt(bytes: Uint8Array, places: RecordPlaces): Generator<EncodedRecord, void> {
+  for (let i = 0; i < places.length; i += 3)
+    yield { position: places[i] as number, bytes: bytes.subarray(places[i + 1], places[i + 2]) };
+}
 
-/** Yields the rows of one of the group's `tables`. */
-export function* changedRowsOf({ rowBytes }: SealedGroup, { table, rows }: SealedChanges): Iterable<unknown> {
-  const codec = schema.tableNamed(table).row;
-  if ("columns" in rows) yield* fromColumns(rows);
-  else for (const offset of rows) yield codec.read(new ByteReader(rowBytes, offset));
+export const journalOf = ({ journal, rowBytes }: SealedGroup): JournalRow[] =>
+  Array.from(recordsAt(rowBytes, journal), decodeJournalRow);
+
+/** The rows of one of the group's `tables`, as `TableWriter.putAsStored` takes them. */
+export const storedRowsOf = ({ rowBytes }: SealedGroup, { rows }: SealedChanges): Iterable<unknown> =>
+  "columns" in rows ? fromColumns(rows) : recordsAt(rowBytes, rows);
+
+/** Decodes the rows of one of the group's `tables`. */
+export function* changedRowsOf(group: SealedGroup, changes: SealedChanges): Iterable<unknown> {
+  const { storage, row: codec } = schema.tableNamed(changes.table);
+  for (const row of storedRowsOf(group, changes))
+    yield storage ? decodeRecord(codec, row as EncodedRecord) : row;
 }
 
 function sealChanges({ table, removed, rows }: TableChanges): SealedChanges {
   return schema.tableNamed(table).storage
-    ? { table, removed, rows: rows.map((row) => (row as EncodedRow).offset) }
+    ? {
+        table,
+        removed,
+        rows: (rows as readonly EncodedRow[]).flatMap(({ position, start, end }) => [position, start, end]),
+      }
     : { table, removed, rows: toColumns(rows as readonly object[]) };
 }
 
 /** Stands in for a row that is kept encoded. */
 interface EncodedRow {
   readonly position: Position;
-  readonly offset: number;
+  readonly start: number;
+  readonly end: number;
 }
 
 /**
@@ -158,7 +175,8 @@ export class EntryGroup {
   readonly #tableChanges = new ChangeSet();
   readonly #sessionAnswers = new Map<SessionId, Map<number, StoredReply>>();
   readonly #repliesToDelete: SequenceRange[] = [];
-  readonly #journal: (JournalRow | number)[] = [];
+  readonly #journal: number[] = [];
+  readonly #keyedAnswers: number[] = [];
   readonly #rowBytes = new ByteWriter(1_024);
   #hasErasure = false;
 
@@ -178,7 +196,11 @@ export class EntryGroup {
       this.weight += changes.removed.length;
       for (const row of changes.rows) {
         const kept = table.storage
-          ? { position: (row as EncodedRow).position, offset: this.#encode(table.row, row) }
+          ? {
+              position: (row as EncodedRow).position,
+              start: this.#encode(table.row, row),
+              end: this.#rowBytes.length,
+            }
           : row;
         if (this.#tableChanges.put(table, kept)) this.weight += table.weight?.(row) ?? 1;
       }
@@ -196,8 +218,10 @@ export class EntryGroup {
       this.weight++;
     }
     for (const row of rows.journal) {
-      const hasHolds = row.entries.some(isAboutHold);
-      this.#journal.push(hasHolds ? this.#encode(schema.journalRow, row) : row);
+      const [hasHolds, start] = [row.entries.some((change) => "hold" in change), this.#rowBytes.length];
+      if (hasHolds) this.#encode(schema.journalRow, row);
+      else schema.journalRow.write(this.#rowBytes, row);
+      this.#journal.push(row.position, start, this.#rowBytes.length);
       const bulkWeight = hasHolds ? bulkCommand.holdWeight : bulkCommand.otherWeight;
       const weight = row.entries.length * (row.entries.length < bulkCommand.changesMin ? 1 : bulkWeight);
       // A command cannot be divided among groups, so a higher weight would only fill the buffer and stop orders.
@@ -258,6 +282,7 @@ export class EntryGroup {
       return;
     }
     const [word, offset] = [first32BitsOfKey(id.key), this.#encode(schema.answer, answer, this.#answerBytes)];
+    this.#keyedAnswers.push(answer.position, offset, this.#answerBytes.length);
     const others = this.#replyOffsetsByKeyWord.get(word);
     if (others === undefined) this.#replyOffsetsByKeyWord.set(word, offset);
     else if (Array.isArray(others)) others.push(offset);
@@ -300,6 +325,7 @@ export class EntryGroup {
       journal: this.#journal,
       rowBytes: this.#rowBytes.peek(),
       answers: this.#answerBytes.peek(),
+      keyedAnswers: this.#keyedAnswers,
       tables: this.#tableChanges.list().map(sealChanges),
       hasErasure: this.#hasErasure,
       forgotten: this.#repliesToDelete,

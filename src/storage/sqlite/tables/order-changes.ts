@@ -2,11 +2,13 @@
 
 import type { DatabaseSync } from "node:sqlite";
 import { isDeepStrictEqual } from "node:util";
+import { present } from "../../../lib/assert.ts";
 import { orderEventsIn } from "../../../market/changes/event-changes.ts";
 import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { type JournalColumns, journalFromColumns } from "./columns.ts";
-import { prepare } from "./statements.ts";
+import { decodeJournalRow } from "./journal-rows.ts";
+import { type EncodedRecord, readRecordsAt } from "./record-blocks.ts";
+import { prepareArrays, prepareColumn } from "./statements.ts";
 import { decodeOrder, type UndecodedOrder } from "./undecoded-order.ts";
 
 /** How many decoded erasures a selector keeps. Beyond that, it forgets them all. */
@@ -14,17 +16,14 @@ const cachedErasuresMax = 64;
 
 /**
  * Returns a function that decodes the order events in an erasure's journal row. It caches them, because up to 500 orders
- * share such a row. It compares the stored text too, since a failed copy of the state may have had another row there.
+ * share such a row. It compares the stored bytes too, since a failed copy of the state may have had another row there.
  */
-function erasureDecoder(): (row: JournalColumns) => readonly OrderEvent[] {
-  const erasures = new Map<
-    number,
-    { readonly row: JournalColumns; readonly events: readonly OrderEvent[] }
-  >();
+function erasureDecoder(): (row: EncodedRecord) => readonly OrderEvent[] {
+  const erasures = new Map<number, { readonly row: EncodedRecord; readonly events: readonly OrderEvent[] }>();
   return (row) => {
     const cached = erasures.get(row.position);
     if (cached !== undefined && isDeepStrictEqual(cached.row, row)) return cached.events;
-    const events = orderEventsIn([journalFromColumns(row)]);
+    const events = orderEventsIn([decodeJournalRow(row)]);
     if (events.length > 1) {
       if (erasures.size === cachedErasuresMax) erasures.clear();
       erasures.set(row.position, { row, events });
@@ -38,22 +37,27 @@ function erasureDecoder(): (row: JournalColumns) => readonly OrderEvent[] {
  * erasures, and throws if one of those is damaged.
  */
 export function orderChangesSelector(database: DatabaseSync): (state: OrderState) => UndecodedOrder {
-  const selectReturns = prepare(
+  const selectReturns = prepareColumn<[number], number>(
     database,
-    "SELECT journal.* FROM returns CROSS JOIN journal USING (position) WHERE number = +? ORDER BY returns.position",
+    "SELECT position FROM returns WHERE number = +? ORDER BY position",
   );
-  const selectEvents = prepare(
+  const selectEvents = prepareArrays<[number], [position: number, isErasure: number]>(
     database,
-    "SELECT journal.*, journal.position IN (SELECT position FROM erasures) AS is_erasure " +
-      "FROM order_events JOIN journal USING (position) WHERE number = +? ORDER BY order_events.position",
+    "SELECT position, position IN (SELECT position FROM erasures) FROM order_events WHERE number = +? ORDER BY position",
   );
+  // The bytes are copied, because sending a view to another thread would send its whole block.
+  const recordsAt = (positions: readonly number[]): readonly EncodedRecord[] =>
+    readRecordsAt(database, "journal", positions).map((record) => {
+      const { position, bytes } = present(record, "the journal's row of an order's change");
+      return { position, bytes: bytes.slice() };
+    });
   const eventsOfErasure = erasureDecoder();
   return (state) => {
     const { number } = state.order;
-    const returns = selectReturns.all(number) as JournalColumns[];
-    const rows = selectEvents.all(number) as (JournalColumns & { readonly is_erasure: number })[];
-    const events = rows.flatMap((row): UndecodedOrder["events"] =>
-      row.is_erasure ? eventsOfErasure(row).filter(({ order }) => order === number) : [row],
+    const [returns, listed] = [recordsAt(selectReturns.all(number)), selectEvents.all(number)];
+    const events = recordsAt(listed.map(([position]) => position)).flatMap(
+      (record, i): UndecodedOrder["events"] =>
+        listed[i]?.[1] ? eventsOfErasure(record).filter(({ order }) => order === number) : [record],
     );
     return { state, returns, events };
   };

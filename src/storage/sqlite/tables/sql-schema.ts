@@ -1,8 +1,9 @@
 /**
  * The SQL tables of a replica's database. People query them too, so whatever they may search for is a plain column.
  * Lists are JSON. Hashes and idempotency keys are hexadecimal text, or 16-byte blobs for which `hex()` returns the same
- * text. The tables that features declare are generated in described-tables.ts. Four choices are for speed:
+ * text. The tables that features declare are generated in described-tables.ts. These choices are for speed:
  *
+ * - The journal, the replies under idempotency keys, and holds are stored encoded (record-blocks.ts).
  * - The indexes of items, customers, references and keys consist of sorted runs, which are written sequentially
  *   (`sorted-runs.ts`). Queries by hand must scan.
  * - The indexes of keys contain only four bytes of each. An idempotency key may be used again after it has expired; the
@@ -15,6 +16,7 @@
 
 import { schema } from "../../../app/schema.ts";
 import { createTableSql } from "./described-tables.ts";
+import { blockTableSql } from "./record-blocks.ts";
 
 /**
  * The database's `application_id`: "BAZA" in ASCII. It identifies a Bazaar database, for example to the Unix tool
@@ -94,9 +96,8 @@ CREATE TABLE session_answers (
 `;
 
 /**
- * The append-only tables. `journal` records the changes that commands made, for the change feed. All orders of a batch
- * store their replies under one idempotency key, so `answers.place` is each order's index in its batch.
- * binary-columns.ts explains the columns of type `ANY`.
+ * The append-only tables. `journal` records the changes that commands made, for the change feed. `answers` has the
+ * replies that are stored under idempotency keys.
  */
 const historySql = `
 CREATE TABLE orders (
@@ -116,22 +117,7 @@ CREATE TABLE cancellations (
   number INTEGER NOT NULL UNIQUE,
   at INTEGER NOT NULL
 ) STRICT;
-CREATE TABLE journal (
-  position INTEGER PRIMARY KEY,
-  at INTEGER NOT NULL,
-  entries ANY NOT NULL
-) STRICT;
-CREATE TABLE answers (
-  position INTEGER PRIMARY KEY,
-  key BLOB NOT NULL,
-  body BLOB NOT NULL,
-  tick INTEGER NOT NULL,
-  order_number INTEGER,
-  cancelled_number INTEGER,
-  reply ANY,
-  place INTEGER
-) STRICT;
-`;
+${blockTableSql("journal")}${blockTableSql("answers")}`;
 
 /**
  * The indexes of the journal. They list the positions of returns, of erasures, of refunds that involved no return of

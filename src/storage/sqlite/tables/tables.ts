@@ -4,6 +4,7 @@
  */
 
 import type { DatabaseSync } from "node:sqlite";
+import { schema } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { type Hash128, parseHash } from "../../../lib/hash128.ts";
 import {
@@ -27,17 +28,15 @@ import {
   type CancellationColumns,
   cancellationFromColumns,
   checkedInteger,
-  type JournalColumns,
-  journalFromColumns,
-  type KeyAnswerColumns,
-  keyAnswerFromColumns,
   type OrderColumns,
   type OrderStateColumns,
   orderFromColumns,
   orderStateFromColumns,
 } from "./columns.ts";
+import { decodeJournalRow, readJournalRow } from "./journal-rows.ts";
 import { orderChangesLoader } from "./order-changes.ts";
-import { cachedStatement, prepare, selectValue } from "./statements.ts";
+import { type BlockTable, decodeRecord, type EncodedRecord, readRecords } from "./record-blocks.ts";
+import { cachedStatement, prepare, prepareColumn, selectValue } from "./statements.ts";
 
 export interface StateColumns {
   readonly log_index: number;
@@ -77,7 +76,8 @@ export function readLastPosition(
   database: DatabaseSync,
   table: Exclude<AppendOnlyTable, "orders">,
 ): Position {
-  const last = selectValue(database, `SELECT max(position) FROM ${table}`) as number | null;
+  const key = table === "cancellations" ? "position" : "last";
+  const last = selectValue(database, `SELECT max(${key}) FROM ${table}`) as number | null;
   return position(last ?? 0);
 }
 
@@ -128,11 +128,6 @@ const boundsOfAllRows: StateBounds = {
 };
 
 const rowsPerRead = 250;
-/**
- * How many rows of the journal (the stored history of changes) are read at once. The number is small, because a single
- * row may contain a change for every item.
- */
-const journalRowsPerRead = 8;
 
 /**
  * Yields the rows whose column `key` is between two exclusive bounds, in ascending order of that column. It reads them
@@ -144,17 +139,16 @@ export function* readInRanges<Key extends string>(
   from: string,
   key: Key,
   [above, below]: readonly [above: number, below: number],
-  limit = rowsPerRead,
 ): Iterable<Readonly<Record<Key, number>>> {
   const statement = cachedStatement(
     database,
-    `SELECT * FROM ${from} WHERE ${key} > +? AND ${key} < +? ORDER BY ${key} LIMIT ${limit}`,
+    `SELECT * FROM ${from} WHERE ${key} > +? AND ${key} < +? ORDER BY ${key} LIMIT ${rowsPerRead}`,
   );
   for (let last = above; ;) {
     const rows = statement.all(last, below) as Readonly<Record<Key, number>>[];
     yield* rows;
     const newest = rows.at(-1);
-    if (newest === undefined || rows.length < limit) return;
+    if (newest === undefined || rows.length < rowsPerRead) return;
     last = newest[key];
   }
 }
@@ -162,8 +156,8 @@ export function* readInRanges<Key extends string>(
 const rowConverters: { readonly [Table in AppendOnlyTable]: (columns: unknown) => AppendOnlyRows[Table] } = {
   orders: (columns) => orderFromColumns(columns as OrderColumns),
   cancellations: (columns) => cancellationFromColumns(columns as CancellationColumns),
-  journal: (columns) => journalFromColumns(columns as JournalColumns),
-  answers: (columns) => keyAnswerFromColumns(columns as KeyAnswerColumns),
+  journal: (record) => decodeJournalRow(record as EncodedRecord),
+  answers: (record) => decodeRecord(schema.answer, record as EncodedRecord),
 };
 
 /**
@@ -179,23 +173,19 @@ export function* readRowsFrom<Table extends AppendOnlyTable>(
   const rows =
     table === "orders"
       ? readInRanges(database, "orders", "number", [cursor - 1, nextOrder])
-      : readInRanges(
-          database,
-          table,
-          "position",
-          [cursor, through + 1],
-          table === "journal" ? journalRowsPerRead : rowsPerRead,
-        );
+      : table === "cancellations"
+        ? readInRanges(database, table, "position", [cursor, through + 1])
+        : readRecords(database, table as BlockTable, cursor, through);
   for (const columns of rows) yield rowConverters[table](columns);
 }
 
 /** Yields the journal rows after `position` that record the erasure of a customer. */
 export function* readErasuresAfter(database: DatabaseSync, position: number): Iterable<JournalRow> {
-  const select = cachedStatement(
+  const select = prepareColumn<[number], number>(
     database,
-    "SELECT * FROM erasures JOIN journal USING (position) WHERE position > +?",
+    "SELECT position FROM erasures WHERE position > +?",
   );
-  for (const row of select.all(position)) yield journalFromColumns(row as JournalColumns);
+  for (const at of select.all(position)) yield present(readJournalRow(database, at), "an erasure's row");
 }
 
 /**

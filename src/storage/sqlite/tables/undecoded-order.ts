@@ -7,21 +7,22 @@ import { orderEventsIn } from "../../../market/changes/event-changes.ts";
 import { returnsIn, withLaterChanges } from "../../../market/changes/order-changes.ts";
 import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { type JournalColumns, journalFromColumns } from "./columns.ts";
+import { decodeJournalRow } from "./journal-rows.ts";
+import type { EncodedRecord } from "./record-blocks.ts";
 
 export interface UndecodedOrder {
   readonly state: OrderState;
-  readonly returns: readonly JournalColumns[];
+  readonly returns: readonly EncodedRecord[];
   /** An erasure's row holds the events of up to 500 orders, so the reader thread decodes it and sends only this order's. */
-  readonly events: readonly (JournalColumns | OrderEvent)[];
+  readonly events: readonly (EncodedRecord | OrderEvent)[];
 }
 
 /** Decodes an order's returns and events, and adds them to its state. Throws if a row is damaged. */
 export function decodeOrder({ state, returns, events }: UndecodedOrder): OrderState {
   return withLaterChanges(state, {
-    returns: returnsIn(returns.map(journalFromColumns)),
+    returns: returnsIn(returns.map(decodeJournalRow)),
     events: events
-      .flatMap((each) => ("entries" in each ? orderEventsIn([journalFromColumns(each)]) : each))
+      .flatMap((each) => ("bytes" in each ? orderEventsIn([decodeJournalRow(each)]) : each))
       .filter(({ order }) => order === state.order.number),
   });
 }
