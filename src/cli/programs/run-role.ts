@@ -29,6 +29,9 @@ const garbageCollectorFlags = [
   // Without this flag, under a light load V8 would mark the whole heap whenever it has grown by 8 MB, up to several
   // times a second.
   "--heap-growing-percent=100",
+  // Without this flag, a full collection would free the hidden classes of short-lived objects, and with them the
+  // optimized code that uses them.
+  "--retain-maps-for-n-gc=1000",
 ];
 
 /**
