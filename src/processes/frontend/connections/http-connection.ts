@@ -14,6 +14,7 @@ import type { ClientConnections, ConnectionSlot } from "./client-connections.ts"
 import { isWaitingRoomPoll, type PollQueue } from "./poll-queue.ts";
 import { type RequestHead, readRequestHead } from "./request-head.ts";
 import { createSocketStream } from "./socket-stream.ts";
+import { afterReading, afterRendering } from "./stages.ts";
 
 /**
  * Sends a whole reply. `head` is the status line and the header lines, without Date, Connection and Keep-Alive, which
@@ -271,6 +272,8 @@ export class HttpConnection implements Peer {
     this.#updateIdleState();
     if (isWaitingRoomPoll(head))
       this.#owner.polls.add(() => this.#answerOrForward(head, chunk, this.#sendThroughPollQueue));
+    else if (head.method === "POST" && this.#remainingRequestBytes === 0)
+      afterReading(() => this.#answerOrForward(head, chunk, this.#sendAfterRendering));
     else this.#answerOrForward(head, chunk, this.#sendFastPathReply);
     return true;
   }
@@ -287,6 +290,9 @@ export class HttpConnection implements Peer {
 
   readonly #sendThroughPollQueue: SendReply = (head, body, encoding) =>
     this.#owner.polls.reply(() => this.#sendFastPathReply(head, body, encoding));
+
+  readonly #sendAfterRendering: SendReply = (head, body, encoding) =>
+    afterRendering(() => this.#sendFastPathReply(head, body, encoding));
 
   readonly #sendFastPathReply: SendReply = (head, body, encoding) => {
     const socket = this.#socket;
