@@ -1,6 +1,7 @@
 /**
  * Finds out whom an `Authorization` header identifies: the operator, an API key, or a buyer. This module does not check
- * whether the API key was revoked. Verified headers are cached, so a repeated header costs only a map look-up.
+ * whether the API key was revoked. Verified headers are cached, except ordinary tokens of buyers: in a crowd, keeping
+ * those costs more than verifying them again.
  */
 import { hash, timingSafeEqual } from "node:crypto";
 import QuickLRU from "quick-lru";
@@ -110,9 +111,9 @@ export class Credentials {
    * The synchronous fast path for an ordinary buyer's token. If it returns undefined, the credential must go through
    * `verify`.
    */
-  tryVerifySync(authorization: string, claim: UnverifiedCredential, key: KeyRow): Identity | undefined {
+  tryVerifySync(claim: UnverifiedCredential, key: KeyRow): Identity | undefined {
     const claims = claim.isBuyer && tryVerifyOrdinaryToken(claim.text, this.#hmacForKey(key), Date.now());
-    const identity = claims && this.#identifyBuyer(authorization, claims, key);
+    const identity = claims && this.#identifyBuyer(claims, key);
     return typeof identity === "object" ? identity : undefined;
   }
 
@@ -126,7 +127,10 @@ export class Credentials {
     const { verifyToken } = await import("./verify-token.ts");
     const claims = await verifyToken(claim.text, secret, Date.now());
     if (typeof claims === "string") return `The buyer's token ${claims}. Get a new one from the shop.`;
-    return this.#identifyBuyer(authorization, claims, key);
+    const identity = this.#identifyBuyer(claims, key);
+    return typeof identity === "string"
+      ? identity
+      : this.#cacheIdentity(authorization, identity.actor, identity.expiresMs);
   }
 
   #hmacForKey(key: KeyRow): Hmac {
@@ -135,11 +139,7 @@ export class Credentials {
     return signer;
   }
 
-  #identifyBuyer(
-    authorization: string,
-    claims: Readonly<Record<string, unknown>>,
-    key: KeyRow,
-  ): Identity | string {
+  #identifyBuyer(claims: Readonly<Record<string, unknown>>, key: KeyRow): Identity | string {
     if (!key.scopes.includes("checkout") && !key.scopes.includes("admin"))
       return "A buyer's token must be signed with a key that has the scope checkout.";
     const expiresMs = Number(claims.exp) * 1_000;
@@ -150,7 +150,7 @@ export class Credentials {
     // Customer names are stored in Unicode NFC. Accepting another form could give this buyer somebody else's orders.
     if (buyer.value !== claims.sub)
       return "The sub claim of a buyer's token must be in Unicode's normal form C.";
-    return this.#cacheIdentity(authorization, { ...keyToActor(key), buyer: buyer.value }, expiresMs);
+    return { actor: { key: { id: key.id, name: key.name }, buyer: buyer.value }, expiresMs };
   }
 
   #cacheIdentity(

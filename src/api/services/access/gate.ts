@@ -193,17 +193,15 @@ export class AccessGate implements Gate {
     if (read === "none") return this.#accessCopy.isKnown ? strangers.anonymous : undefined;
     if (read === "foreign") return this.isOpen ? strangers.withForeignToken : undefined;
     if ("keyId" in read)
-      return this.#isGatewayToken(read, allow)
-        ? strangers.presumedGateway
-        : this.#tryVerifySync(authorization ?? "", read);
+      return this.#isGatewayToken(read, allow) ? strangers.presumedGateway : this.#tryVerifySync(read);
     const { id } = read.actor.key;
     return id === 0 || this.#accessCopy.canCheckKey(id, 0) ? this.#identityToCaller(read) : undefined;
   }
 
-  #tryVerifySync(authorization: string, claim: UnverifiedCredential): Caller | undefined {
+  #tryVerifySync(claim: UnverifiedCredential): Caller | undefined {
     const key = this.#accessCopy.key(claim.keyId);
     if (key === undefined || !this.#accessCopy.canCheckKey(key.id, this.#context.now())) return undefined;
-    const identity = this.#credentials.tryVerifySync(authorization, claim, key);
+    const identity = this.#credentials.tryVerifySync(claim, key);
     return identity && this.#identityToCaller(identity);
   }
 

@@ -60,7 +60,6 @@ function segmentFromEnd(path: string, place: number): string {
  */
 const sharedSegments: readonly (string | undefined)[] = ["holds", "webhooks", "customers"];
 
-const fastPathCacheEntriesMax = 1_000;
 /**
  * Matches a path whose segments are encoded as `encodeURIComponent` would. Escapes are allowed because a sale's name
  * may contain any character.
@@ -69,23 +68,26 @@ const canonicalPathPattern = /^(?:\/[\w.!~*'()%-]+)+$/;
 
 const firstSegment = (path: string): string | undefined => path.split("/")[1];
 
-export class Router {
-  readonly #routeTable: readonly {
-    readonly route: ServedRoute;
-    readonly pattern: RegExp;
-    /** The index of the parameter's segment, counted from the end of the path, or 0 if there is no parameter. */
-    readonly parameterAt: number;
-  }[];
+interface RouteEntry {
+  readonly route: ServedRoute;
+  readonly pattern: RegExp;
+  /** The index of the parameter's segment, counted from the end of the path, or 0 if there is no parameter. */
+  readonly parameterAt: number;
+  readonly lastSegment: string;
+}
 
-  /** A cache of recently matched fast-path routes, keyed by URL. */
-  readonly #fastPathRouteCache = new Map<string, RouteMatch>();
+export class Router {
+  readonly #routeTable: readonly RouteEntry[];
+  /** For each last segment of a route that may take the fast path, the `POST` routes that could match such a path. */
+  readonly #postsByLastSegment = new Map<string, readonly RouteEntry[]>();
 
   constructor(routes: readonly ServedRoute[]) {
     const entry = (route: ServedRoute, prefix: string, path = route.path) => {
       const parts = path.split("/");
       const parameter = parts.findIndex((part) => part.startsWith(":"));
       const pattern = new RegExp(`^(?:/api)?${prefix}${path.replace(/:\w+/, "[^/]*")}$`);
-      return { route, pattern, parameterAt: parameter === -1 ? 0 : parameter - parts.length };
+      const parameterAt = parameter === -1 ? 0 : parameter - parts.length;
+      return { route, pattern, parameterAt, lastSegment: segmentFromEnd(path, -1) };
     };
     const itemRoutes = routes.filter(({ isItemRoute }) => isItemRoute);
     const others = routes.filter(({ isItemRoute }) => !isItemRoute);
@@ -101,17 +103,21 @@ export class Router {
       ...[...others, ...itemRoutes.filter((route) => !isTaken(route))].map((route) => entry(route, "/-")),
       ...itemRoutes.map((route) => entry(route, "/-", route.path.replace(/^\/\w+/, "/items"))),
     ];
+    const posts = this.#routeTable.filter(({ route }) => route.method === "POST");
+    for (const { route, lastSegment } of posts) {
+      const mayMatch = (each: RouteEntry): boolean =>
+        each.lastSegment === lastSegment || each.parameterAt === -1;
+      if (route.isDirect) this.#postsByLastSegment.set(lastSegment, posts.filter(mayMatch));
+    }
   }
 
   /** Finds the route for a path without its query string. Throws a `URIError` if the path has a malformed escape. */
-  find(sentMethod: string | undefined, path: string): RouteMatch | undefined {
+  find(sentMethod: string | undefined, path: string, among = this.#routeTable): RouteMatch | undefined {
     const method = sentMethod === "HEAD" ? "GET" : sentMethod;
     // A request may give the whole URL (RFC 9112, section 3.2.2).
     const local = path.startsWith("/") ? path : path.replace(/^https?:\/\/[^/]+/i, "");
     const decoded = local.includes("%") ? decodeURI(local) : local;
-    const found = this.#routeTable.find(
-      ({ route, pattern }) => route.method === method && pattern.test(decoded),
-    );
+    const found = among.find(({ route, pattern }) => route.method === method && pattern.test(decoded));
     if (found === undefined) return undefined;
     const { route, parameterAt } = found;
     return { route, segment: parameterAt === 0 ? "" : segmentFromEnd(path, parameterAt) };
@@ -122,19 +128,15 @@ export class Router {
    * canonical form.
    */
   findDirect(url: string): RouteMatch | undefined {
-    const known = this.#fastPathRouteCache.get(url);
-    if (known !== undefined || !canonicalPathPattern.test(url)) return known;
-    let found: RouteMatch | undefined;
+    const candidates = this.#postsByLastSegment.get(segmentFromEnd(url, -1));
+    if (candidates === undefined || !canonicalPathPattern.test(url)) return undefined;
     try {
-      found = this.find("POST", url);
+      const found = this.find("POST", url, candidates);
+      return found?.route.isDirect ? found : undefined;
     } catch {
       // Leave the request to the ordinary handler, which reports the malformed escape.
       return undefined;
     }
-    if (found?.route.isDirect !== true) return undefined;
-    if (this.#fastPathRouteCache.size >= fastPathCacheEntriesMax) this.#fastPathRouteCache.clear();
-    this.#fastPathRouteCache.set(url, found);
-    return found;
   }
 
   /** The actions below this path, such as `cancel` below `/orders/5`. */
