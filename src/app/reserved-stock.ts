@@ -11,7 +11,7 @@ import { stagedPartsTable } from "../features/imports/tables.ts";
 import { areOffersPaused } from "../features/waiting-lists/pause.ts";
 import { findEntry } from "../features/waiting-lists/queries.ts";
 import { waitingListTable } from "../features/waiting-lists/tables.ts";
-import { formatHash, type Hash128 } from "../lib/hash128.ts";
+import type { Hash128 } from "../lib/hash128.ts";
 import type { AnyCommand } from "../market/core/command.ts";
 import { type Market, rowsOf, tableIndexOf } from "../market/state/market.ts";
 
@@ -19,16 +19,16 @@ export type { HoldRow };
 
 type CommandSequence = Iterable<AnyCommand & Readonly<Record<string, unknown>>>;
 
-/** Returns the active holds, keyed by their formatted ids, oldest first. The map is live: later commands update it. */
-export const activeHolds = (market: Market): ReadonlyMap<string, HoldRow> =>
-  tableIndexOf(market, holdsTable).active.byId;
+/** Returns the active holds, keyed by their positions, oldest first. The map is live: later commands update it. */
+export const activeHolds = (market: Market): ReadonlyMap<number, HoldRow> =>
+  tableIndexOf(market, holdsTable).active.byPosition;
 
 /**
  * Yields the command that releases a hold. If the id belongs to a waiting-list entry that has no offer yet, the command
  * removes that entry.
  */
 export function* endHold(market: Market, hold: Hash128): CommandSequence {
-  if (activeHolds(market).has(formatHash(hold))) yield { kind: "release-hold", hold };
+  if (tableIndexOf(market, holdsTable).findActive(hold)) yield { kind: "release-hold", hold };
   else if (findEntry(market, hold) !== undefined) yield { kind: "leave-waiting-list", hold };
 }
 
@@ -37,7 +37,7 @@ export function* endHold(market: Market, hold: Hash128): CommandSequence {
  * are paused, that customer returns to the list.
  */
 export function* withdrawHold(market: Market, hold: Hash128): CommandSequence {
-  if (activeHolds(market).has(formatHash(hold))) yield { kind: "release-holds", ids: [hold] };
+  if (tableIndexOf(market, holdsTable).findActive(hold)) yield { kind: "release-holds", ids: [hold] };
 }
 
 /**

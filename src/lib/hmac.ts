@@ -1,12 +1,11 @@
 /** Signs texts with HMAC-SHA256, and compares signatures. */
-import { createHmac, createSecretKey, timingSafeEqual } from "node:crypto";
+import { createHmac, timingSafeEqual } from "node:crypto";
 
 /** Computes the HMAC of a text. The default encoding of the result is `hex`. */
 export type Hmac = (text: string, encoding?: "hex" | "base64url") => string;
 
 export function createHmacFunction(key: string | Buffer): Hmac {
-  const secret = createSecretKey(Buffer.from(key));
-  return (text, encoding = "hex") => createHmac("sha256", secret).update(text).digest(encoding);
+  return (text, encoding = "hex") => createHmac("sha256", key).update(text).digest(encoding);
 }
 
 /** Compares two signatures in constant time. */

@@ -307,7 +307,7 @@ export const holds = {
   gauges: {
     bazaar_active_holds: {
       help: "Number of holds that reserve units. For the limit, see docs/reference/limits.md#orders-and-holds.",
-      of: (market) => tableIndexOf(market, holdsTable).active.byId.size,
+      of: (market) => tableIndexOf(market, holdsTable).active.byPosition.size,
     },
   },
 } as const satisfies Feature;

@@ -142,7 +142,7 @@ test("a retried request for a hold returns the original hold, even if the retry 
   const again = shop.runOne({ ...command, hold: secondHoldId });
   assert.ok(again.kind === "replayed" && made.kind === "hold");
   assert.deepEqual(again.answer.outcome, { kind: "reply", reply: made });
-  assert.equal(tableIndexOf(shop.market, holdsTable).active.byId.size, 1);
+  assert.equal(tableIndexOf(shop.market, holdsTable).active.byPosition.size, 1);
   assert.equal(shop.runOne({ ...command, ticks: 4 }).kind, "key-reused");
 });
 
@@ -223,7 +223,7 @@ test("saving and restoring a market's state preserves its active and ended holds
       const shop = openShop();
       for (const command of commands) shop.run([command]);
       const { active, ended } = tableIndexOf(restoreMarket(marketState(shop.market)), holdsTable);
-      assert.deepEqual([...active.byId], [...tableIndexOf(shop.market, holdsTable).active.byId]);
+      assert.deepEqual([...active.byPosition], [...tableIndexOf(shop.market, holdsTable).active.byPosition]);
       assert.deepEqual(
         [...ended.rows.values()],
         [...tableIndexOf(shop.market, holdsTable).ended.rows.values()],

@@ -298,14 +298,14 @@ export function evictOldestEndedHolds(transaction: Transaction): void {
 /** The active holds that have expired at this tick, in the order of their positions. */
 export function expiredHolds(market: Market, tick: number): readonly HoldRow[] {
   const expired: HoldRow[] = [];
-  for (const hold of tableIndexOf(market, holdsTable).active.byId.values())
+  for (const hold of tableIndexOf(market, holdsTable).active.byPosition.values())
     if (hold.expires <= tick) expired.push(hold);
   return expired.sort((a, b) => a.position - b.position);
 }
 
 /** Whether any hold is past its expiry but has not been ended yet. */
 export function hasExpiredHolds(market: Market): boolean {
-  for (const { expires } of tableIndexOf(market, holdsTable).active.byId.values())
+  for (const { expires } of tableIndexOf(market, holdsTable).active.byPosition.values())
     if (expires <= market.ticks) return true;
   return false;
 }

@@ -1,6 +1,5 @@
 /** Finds the active holds of a customer or of an item, to list or to release them. */
 import { list, optional, type RecordOf } from "../../lib/codec.ts";
-import { formatHash } from "../../lib/hash128.ts";
 import { type Market, resolveItem, tableIndexOf } from "../../market/state/market.ts";
 import { linePartsOf } from "../../market/tables/order-line.ts";
 import { hash, itemName, personalText } from "../../market/values/field-codecs.ts";
@@ -26,9 +25,9 @@ export function selectHolds(
   const holds = tableIndexOf(market, holdsTable);
   const item = name === undefined ? undefined : resolveItem(market, { kind: "name", name });
   const owner = buyer ?? customer;
-  const listed = ids && new Set(ids.flatMap((id) => holds.active.byId.get(formatHash(id)) ?? []));
+  const listed = ids && new Set(ids.flatMap((id) => holds.findActive(id) ?? []));
   const candidates =
-    owner === undefined ? (listed ?? holds.active.byId.values()) : holds.activeHoldsOf(owner);
+    owner === undefined ? (listed ?? holds.active.byPosition.values()) : holds.activeHoldsOf(owner);
   const matches = (hold: HoldRow): boolean =>
     hold.expires > market.ticks &&
     (name === undefined || linePartsOf(hold.lines).some(({ id }) => id === item?.id)) &&

@@ -11,7 +11,7 @@ import type { ItemId, OrderNumber, Position, Ticks } from "../../lib/units.ts";
 import { linePartsOf, orderLines } from "../../market/tables/order-line.ts";
 import { PackedRows } from "../../market/tables/packed-rows.ts";
 import { type RowStorage, table } from "../../market/tables/table.ts";
-import { customerKey } from "../../market/values/customer-key.ts";
+import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { commandPosition, hash, orderFields, text } from "../../market/values/field-codecs.ts";
 import { type Metadata, metadata, metadataBytes } from "../../market/values/metadata.ts";
 import { journalSince } from "../../market/versions.ts";
@@ -154,18 +154,23 @@ export function holdSizeInLines({
   );
 }
 
+function changeGroup(groups: Map<number, Set<HoldRow>>, key: number, hold: HoldRow, sign: 1 | -1): void {
+  const group = groups.get(key) ?? new Set();
+  if (sign > 0) groups.set(key, group.add(hold));
+  else if (group.delete(hold) && group.size === 0) groups.delete(key);
+}
+
 /** In `active` and `ended`, `lines` is the sum of `holdSizeInLines`. Lines take most of a hold's memory. */
 class HoldStorage implements RowStorage<HoldRow> {
-  /** The active holds by their ids as text, and by position, in no particular order. */
-  readonly active = { byId: new Map<string, HoldRow>(), byPosition: new Map<number, HoldRow>(), lines: 0 };
+  /** The active holds, in no particular order. */
+  readonly active = { byPosition: new Map<number, HoldRow>(), lines: 0 };
   /** The ended holds, in the order in which they last ended. */
   readonly ended = { rows: new PackedRows(holdRow, ({ hold }) => hold[0]), lines: 0 };
   /** For each item, the units that are held by active waiting-list offers. */
   readonly offeredUnits = new Map<ItemId, number>();
-  /** The active holds, grouped by normalised customer name, in no particular order. */
-  readonly #activeByCustomer = new Map<string, Set<HoldRow>>();
-  /** A command and its policies look the same hold up several times. */
-  #lastId: { readonly id: Hash128; readonly text: string } | undefined;
+  /** The keys of these maps are 32-bit hashes, because V8 interns a string at each look-up. */
+  readonly #activeByCustomer = new Map<number, Set<HoldRow>>();
+  readonly #activeById = new Map<number, Set<HoldRow>>();
   /** The sort key of the hold that was last appended to `ended`. The hold itself may have personal data. */
   readonly #lastEnded = { end: 0, position: 0 };
 
@@ -178,7 +183,7 @@ class HoldStorage implements RowStorage<HoldRow> {
   }
 
   values(): HoldRow[] {
-    return [...this.active.byId.values(), ...this.ended.rows.values()];
+    return [...this.active.byPosition.values(), ...this.ended.rows.values()];
   }
 
   candidatesFor(customer: string): HoldRow[] {
@@ -186,15 +191,18 @@ class HoldStorage implements RowStorage<HoldRow> {
   }
 
   find(id: Hash128): HoldRow | undefined {
-    return (
-      this.active.byId.get(this.#textOf(id)) ??
-      this.ended.rows.withId(id[0]).find(({ hold }) => equalHash(hold, id))
-    );
+    return this.findActive(id) ?? this.ended.rows.withId(id[0]).find(({ hold }) => equalHash(hold, id));
+  }
+
+  findActive(id: Hash128): HoldRow | undefined {
+    for (const row of this.#activeById.get(id[0] | 0) ?? []) if (equalHash(row.hold, id)) return row;
+    return undefined;
   }
 
   /** Returns a customer's active holds, whichever spelling of the name they use. */
   activeHoldsOf(customer: string): readonly HoldRow[] {
-    return [...(this.#activeByCustomer.get(customerKey(customer)) ?? [])];
+    const candidates = this.#activeByCustomer.get(this.ended.rows.hashOfCustomer(customer)) ?? [];
+    return [...candidates].filter((hold) => isSameCustomer(hold.customer, customer));
   }
 
   set(position: number, hold: HoldRow): void {
@@ -207,7 +215,6 @@ class HoldStorage implements RowStorage<HoldRow> {
     }
     this.#count(hold, 1);
     if (hold.end !== undefined) return this.ended.rows.set(position, hold);
-    this.active.byId.set(this.#textOf(hold.hold), hold);
     this.active.byPosition.set(position, hold);
   }
 
@@ -216,7 +223,6 @@ class HoldStorage implements RowStorage<HoldRow> {
     if (hold === undefined) return;
     this.#count(hold, -1);
     if (hold.end !== undefined) return this.ended.rows.delete(position);
-    this.active.byId.delete(this.#textOf(hold.hold));
     this.active.byPosition.delete(position);
   }
 
@@ -236,24 +242,16 @@ class HoldStorage implements RowStorage<HoldRow> {
     last.position = position;
   }
 
-  #textOf(id: Hash128): string {
-    if (this.#lastId === undefined || !equalHash(this.#lastId.id, id))
-      this.#lastId = { id, text: formatHash(id) };
-    return this.#lastId.text;
-  }
-
-  /** Adds a hold to the sums and to its customer's holds, or takes it out of them. */
+  /** Adds a hold to the sums and the indexes, or takes it out of them. */
   #count(hold: HoldRow, sign: 1 | -1): void {
     (hold.end === undefined ? this.active : this.ended).lines += sign * holdSizeInLines(hold);
     if (hold.end !== undefined) return;
     if (hold.marks?.isOffer)
       for (const { id, quantity } of linePartsOf(hold.lines))
         this.offeredUnits.set(id, (this.offeredUnits.get(id) ?? 0) + sign * quantity);
-    if (hold.customer === undefined) return;
-    const customer = customerKey(hold.customer);
-    const theirs = this.#activeByCustomer.get(customer) ?? new Set<HoldRow>();
-    if (sign > 0) this.#activeByCustomer.set(customer, theirs.add(hold));
-    else if (theirs.delete(hold) && theirs.size === 0) this.#activeByCustomer.delete(customer);
+    changeGroup(this.#activeById, hold.hold[0] | 0, hold, sign);
+    if (hold.customer !== undefined)
+      changeGroup(this.#activeByCustomer, this.ended.rows.hashOfCustomer(hold.customer), hold, sign);
   }
 }
 

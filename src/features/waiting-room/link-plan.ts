@@ -236,7 +236,7 @@ function checkNewComponentsAgainstHolds(before: LinkPlan, after: LinkPlan): Refu
   }
   if (quotas.size === 0) return undefined;
   const held = new Set<ItemId>();
-  for (const { lines } of tableIndexOf(market, holdsTable).active.byId.values())
+  for (const { lines } of tableIndexOf(market, holdsTable).active.byPosition.values())
     for (const { id } of lines) held.add(id);
   for (const [item, quota] of quotas)
     if (held.has(item)) return protectionRefusal(market, item, "held", itemNameOf(market, quota));

@@ -40,10 +40,6 @@ export function seedCustomerHashes(seed: number): void {
   customerSeed = seed | 0;
 }
 
-/** All spellings of a name have the same hash. */
-const hashOfCustomer = (customer: string | undefined, seed: number): number =>
-  customer === undefined ? 0 : hashOfNumber(fnv1a(customerKey(customer), seed));
-
 export class PackedRows<Row extends { readonly position: number; readonly customer?: string }>
   implements RowStorage<Row>
 {
@@ -61,6 +57,8 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
   #firstSlot = 0;
   #nextSlot = 0;
   #size = 0;
+  /** No row has a higher position. Most look-ups that would find nothing are for a new row. */
+  #positionMax = 0;
   /** The row that was decoded last. A command reads the same row several times. */
   #decoded: { readonly slot: number; readonly row: Row } | undefined;
 
@@ -86,6 +84,11 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
     return slot === undefined ? undefined : this.#rowAt(slot);
   }
 
+  /** All spellings of a name have the same hash. */
+  hashOfCustomer(customer: string | undefined): number {
+    return customer === undefined ? 0 : hashOfNumber(fnv1a(customerKey(customer), this.#seed));
+  }
+
   /** The inverted seed keeps this hash out of the bucket that all spellings of the name share. */
   idOfSpelling(customer: string): number {
     return fnv1a(customer, ~this.#seed);
@@ -97,9 +100,7 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
   }
 
   candidatesFor(customer: string): Row[] {
-    return this.#slotsWith(customerNode, hashOfCustomer(customer, this.#seed)).map((slot) =>
-      this.#rowAt(slot),
-    );
+    return this.#slotsWith(customerNode, this.hashOfCustomer(customer)).map((slot) => this.#rowAt(slot));
   }
 
   /** Yields the rows, oldest first. No row may change meanwhile. */
@@ -116,13 +117,14 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
     if (this.#nextSlot === this.#slots.length || this.#bytes.length > this.#bytesMax) this.#compact();
     const slot = this.#slotOf(position) ?? this.#nextSlot;
     const slots = this.#slots;
+    this.#positionMax = Math.max(this.#positionMax, position);
     this.#liveBytes -= this.#lengthAt(slot);
     slots[slot] = this.#bytes.length;
     this.#codec.write(this.#bytes, row);
     slots[slot + 1] = this.#bytes.length;
     this.#liveBytes += this.#lengthAt(slot);
     this.#decoded = undefined;
-    const [customer, id] = [hashOfCustomer(row.customer, this.#seed), hashOfNumber(this.#idOf(row))];
+    const [customer, id] = [this.hashOfCustomer(row.customer), hashOfNumber(this.#idOf(row))];
     // A node whose hash becomes 0, as an erased customer's does, can stay in its bucket.
     const changesBucket =
       (customer !== 0 && customer !== slots[slot + customerNode]) ||
@@ -156,6 +158,7 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
   }
 
   #slotOf(position: number): number | undefined {
+    if (position > this.#positionMax) return undefined;
     if (this.#decoded?.row.position === position) return this.#decoded.slot;
     const slots = this.#slotsWith(positionNode, hashOfNumber(position));
     return slots.find((slot) => this.#rowAt(slot).position === position);

@@ -176,7 +176,7 @@ test("a hold past its deadline is shown as expired, even before a command has en
   assert.deepEqual(await howEnded(), [undefined]);
   market.rules = { ...market.rules, ...{ expiredLinesPerCommand: 0 } };
   run({ kind: "tick" });
-  assert.equal(tableIndexOf(market, holdsTable).active.byId.size, 1);
+  assert.equal(tableIndexOf(market, holdsTable).active.byPosition.size, 1);
   assert.deepEqual(await howEnded(), ["expired"]);
   assert.deepEqual(
     decodeRows(await readStalePage(host, { kind: "hold", hold: [9, 9, 9, 9] }), holdRow.read),

@@ -22,6 +22,7 @@ import {
   withdrawHold,
 } from "../../app/reserved-stock.ts";
 import { schema } from "../../app/schema.ts";
+import { formatHash } from "../../lib/hash128.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { Actor } from "../../market/changes/actor.ts";
 import { defaultLocation, stockAt, stockByLocation } from "../../market/items/item-stock.ts";
@@ -96,7 +97,8 @@ export async function writeOffParcels(
   });
   const writeOffs: readonly PendingWriteOff[] = [...ofParcels, ...repeated];
 
-  const abandonedHolds = dropped.abandonedHolds.flatMap((id) => active.get(id) ?? []);
+  const activeById = new Map(active.values().map((row) => [formatHash(row.hold), row]));
+  const abandonedHolds = dropped.abandonedHolds.flatMap((id) => activeById.get(id) ?? []);
   const abandoned = unitsOfHolds(restored, abandonedHolds, endHold);
   const byStock = Map.groupBy(abandoned, ({ id, location = defaultLocation }) => `${id} ${location}`);
   // Steps 1 and 2.

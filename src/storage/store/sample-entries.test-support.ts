@@ -142,7 +142,7 @@ export function* sampleEntries({
       const terms = { maxPerCustomer: random() < 0.5 ? 1_000_000 : null, unit: "piece" };
       commands.push({ kind: "edit-item", id: nextId(), item: { kind: "id", id: itemId(2) }, terms });
     }
-    const held = [...tableIndexOf(market, holdsTable).active.byId.values()];
+    const held = [...tableIndexOf(market, holdsTable).active.byPosition.values()];
     if (random() < 0.4) {
       const { kind: _, side: __, id, ...terms } = order();
       commands.push({
