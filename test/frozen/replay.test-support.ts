@@ -126,7 +126,7 @@ const relaidTables = new Set(
   order_blocks answer_blocks journal_blocks change_blocks order_checksums answer_checksums journal_checksums change_checksums
   sales_mark cash_mark tax_mark tax_totals tax_sums_mark
   items skus held item_terms item_links item_places item_write_offs item_committed item_sell_volumes
-  holds hold_sourcing hold_revisions hold_marks webhooks webhook_rotations webhook_options webhook_progress
+  buyer_holds holds hold_sourcing hold_revisions hold_marks webhooks webhook_rotations webhook_options webhook_progress
   sales presales sale_limits sale_pacings sale_wave_counts sale_barriers
   item_defaults item_defaults_bundles item_defaults_sales staged_parts staged_dry_runs access access_privacy
   waiting_list waiting_list_ranks order_texts event_texts`.split(/\s+/),

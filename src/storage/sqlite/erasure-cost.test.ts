@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { goods, idempotencyKeyId, named, order, Shop } from "../../app/fixture.test-support.ts";
-import { type Command, latestRules } from "../../app/schema.ts";
+import { type Command, latestRules, schema } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { logIndex, orderNumber, term } from "../../lib/units.ts";
 import { referenceDigest } from "../../market/money/order-payment.ts";
@@ -44,7 +44,7 @@ test("erased orders cause no repeated work", async (t) => {
   const database = openDatabase(scratch.file);
 
   await t.test("each erasure is decoded once, even if their orders alternate", ({ mock }) => {
-    const [load, parse] = [orderChangesLoader(database), mock.method(JSON, "parse")];
+    const [load, parse] = [orderChangesLoader(database), mock.method(schema.journalRow, "read")];
     assert.partialDeepStrictEqual(
       states.map(
         (state) => load({ order: present(state, "an order").order, cancellation: undefined }).events,
