@@ -32,7 +32,7 @@ const derivedTables: readonly DerivedTable[] = [
 ];
 
 export const checkDerivedTables: Check = (database, bounds, pace) => {
-  const model = writeZeroUnsigned(new DatabaseSync(":memory:"));
+  using model = writeZeroUnsigned(new DatabaseSync(":memory:"));
   try {
     model.exec(allTablesSql);
     const { journal } = appendOnlyWriters(model, indexWriter(model));
@@ -57,8 +57,6 @@ export const checkDerivedTables: Check = (database, bounds, pace) => {
     // Only the model is written. It refuses a row that has lost a field, even if the hash takes that field as 0.
     if (!(isSqliteError(error) && hasResultCode(error, "CONSTRAINT"))) throw error;
     return `a row of the journal is malformed (${error.message})`;
-  } finally {
-    model.close();
   }
 };
 

@@ -46,13 +46,10 @@ async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-async function writeAndClose(handle: FileHandle, bytes: Uint8Array): Promise<void> {
-  try {
-    await handle.writeFile(bytes);
-    await handle.datasync();
-  } finally {
-    await handle.close();
-  }
+async function writeAndClose(opened: FileHandle, bytes: Uint8Array): Promise<void> {
+  await using handle = opened;
+  await handle.writeFile(bytes);
+  await handle.datasync();
 }
 
 export class DirectoryObjects implements ObjectStorage {

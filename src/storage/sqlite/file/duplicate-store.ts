@@ -35,17 +35,11 @@ export async function duplicateStoreForReplica(from: string, to: string, replica
   makeDirectoryDurably(to);
   const file = storeFile(to);
   await copyFile(storeFile(from), file, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
-  const database = new DatabaseSync(file);
-  try {
+  {
+    using database = new DatabaseSync(file);
     database.prepare("UPDATE market SET replica = ?").run(replica);
-  } finally {
-    database.close();
   }
-  const handle = await open(file, "r+");
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await using handle = await open(file, "r+");
+  await handle.sync();
   syncDirectory(to);
 }

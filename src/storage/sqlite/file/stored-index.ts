@@ -13,12 +13,8 @@ export function readStoredIndex(dir: string): number {
   const file = storeFile(dir);
   if (!statSync(file, { throwIfNoEntry: false })?.size) return 0;
   try {
-    const database = openFromOtherProcess(file);
-    try {
-      return readUnfinishedCopyHash(database) === undefined ? (readState(database)?.log_index ?? 0) : 0;
-    } finally {
-      database.close();
-    }
+    using database = openFromOtherProcess(file);
+    return readUnfinishedCopyHash(database) === undefined ? (readState(database)?.log_index ?? 0) : 0;
   } catch (error) {
     // A missing table does not count as damage here, because a newer version of Bazaar may have written the file with
     // other tables.
