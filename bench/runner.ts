@@ -27,6 +27,8 @@ const totalProcessorSeconds = ({ userSeconds, systemSeconds }: ProcessorTime): n
   userSeconds + systemSeconds;
 
 const storedPollMs = 400;
+/** The share of one processor that a market uses at most while it has nothing to do. */
+const idleShareMax = 0.12;
 /** A system is quiet once it uses less than `busySeconds` of processor time in one window. */
 const quiet = { windowMs: 100, busySeconds: 0.025, windowsMax: 30 } as const;
 
@@ -45,7 +47,11 @@ async function waitUntilQuiet(pids: readonly number[]): Promise<boolean> {
  * processor seconds. A market's metrics tell when it has finished, but answering for them is not part of the load. That
  * time is left out if the market was quiet. If a write begins during an answer, its first milliseconds are left out too.
  */
-async function finishDeferredWork(server: Server, pids: readonly number[]): Promise<number> {
+async function finishDeferredWork(
+  server: Server,
+  pids: readonly number[],
+  indexPauseMs = 0,
+): Promise<number> {
   const atStart = processorSeconds(pids);
   let metricsSeconds = 0;
   if (server.market !== undefined)
@@ -57,6 +63,18 @@ async function finishDeferredWork(server: Server, pids: readonly number[]): Prom
       if (isQuiet) metricsSeconds += processorSeconds(pids) - before;
       return isComplete;
     });
+  if (server.market !== undefined && indexPauseMs > 0) {
+    // An idle market uses some time too, which is no part of the load.
+    const isIdleSince = async (): Promise<boolean> => {
+      const before = processorSeconds(pids);
+      await sleep(indexPauseMs + storedPollMs);
+      const usedSeconds = processorSeconds(pids) - before;
+      const isIdle = usedSeconds < (idleShareMax * indexPauseMs) / 1_000;
+      if (isIdle) metricsSeconds += usedSeconds;
+      return isIdle;
+    };
+    await eventually("the index of changes to catch up", isIdleSince, 120_000);
+  }
   await waitUntilQuiet(pids);
   return Math.max(0, processorSeconds(pids) - atStart - metricsSeconds);
 }
@@ -74,7 +92,7 @@ async function measureWithDeferredWork(
   const atStart = processorSeconds(pids);
   const measured = await work.measure(server, seconds);
   const atEnd = processorSeconds(pids);
-  const deferred = await finishDeferredWork(server, pids);
+  const deferred = await finishDeferredWork(server, pids, work.indexPauseMs);
   const deferredShare = atEnd > atStart ? deferred / (atEnd - atStart) : 0;
   const deferredSeconds = work.isLight ? 0 : deferredShare * measured.seconds;
   return { ...measured, seconds: measured.seconds + deferredSeconds, deferredSeconds };

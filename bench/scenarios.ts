@@ -173,6 +173,7 @@ export const benchmarkGroups: readonly BenchmarkGroup[] = [
         title: "a buyer's hold and its confirmation, 64 connections",
         // A turn spans several of the store's transactions.
         times: 3,
+        indexPauseMs: 3_000,
         measure: checkoutLoad,
       },
     ],

@@ -21,6 +21,8 @@ export interface Workload {
   readonly operationsMin?: number;
   /** The load leaves a processor idle, so deferred work does not slow it down. */
   readonly isLight?: true;
+  /** A market may put off its index of changes for this long after the load. That work counts too. */
+  readonly indexPauseMs?: number;
   /** The result is a time, not a rate. */
   readonly isDuration?: true;
   /** Count processor time from the server's start, instead of from the start of this workload. */
@@ -59,7 +61,7 @@ export function scriptedLoop(
   };
 }
 
-/** More buyers than a front-end's token cache holds, so that every token must be verified, as in a large crowd. */
+/** So many that no system can cache their tokens, as in a large crowd. */
 export const buyersInTurn = 110_000;
 
 /**

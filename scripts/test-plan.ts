@@ -32,7 +32,7 @@ const faultTests =
 const longUnitTests = [
   /^src\/storage\/sqlite\/(file\/damage|disk-full|many-items|order-history|read-only-view|refill-note|revenue\/revenue)\./,
   /^src\/storage\/sqlite\/(open-sqlite-store|scrub-threads|skipped-orders|snapshots|indexes\/(clock-steps|customer-spellings|fulfillment-index))\./,
-  /^src\/storage\/sqlite\/(binary-columns|order-queries|indexes\/(key-finder|known-keys|payment-index))\./,
+  /^src\/storage\/sqlite\/(stored-holds|order-queries|indexes\/(key-finder|known-keys|payment-index))\./,
   /^src\/storage\/archive\/(maintenance\/verification|storage-faults)\./,
   /^src\/storage\/archive\/(objects\/s3-objects|reading\/clock-errors|timelines\/timelines)\./,
   /^src\/storage\/state-copy\/copy-state\./,

@@ -17,11 +17,8 @@ import type { ThreadCall, ThreadReport } from "../../../src/storage/sqlite/file/
 import type { ReaderQueries } from "../../../src/storage/sqlite/queries.ts";
 import type { ReaderOptions } from "../../../src/storage/sqlite/reader-worker.ts";
 import { hashFromBlob, hashToBlob } from "../../../src/storage/sqlite/tables/columns.ts";
-import {
-  changedRowsOf,
-  journalOf,
-  type SealedGroup,
-} from "../../../src/storage/sqlite/tables/entry-group.ts";
+import { journalOf, type SealedGroup, storedRowsOf } from "../../../src/storage/sqlite/tables/entry-group.ts";
+import { decodeRecord, type EncodedRecord } from "../../../src/storage/sqlite/tables/record-blocks.ts";
 import type { CopyStep, WriterCalls, WriterOptions } from "../../../src/storage/sqlite/writer-worker.ts";
 import type { MemoryStore } from "../../../src/storage/store/memory-store.ts";
 import type { IncomingCopy, Snapshot } from "../../../src/storage/store/port.ts";
@@ -175,6 +172,12 @@ function writerCalls(file: StoreFile, { identity, create }: WriterOptions): Mayb
 }
 
 const wrongDataFailure = (message: string): OperatingFailure => new OperatingFailure("wrong-data", message);
+
+function* changedRowsOf(group: SealedGroup, changes: SealedGroup["tables"][number]): Iterable<unknown> {
+  const { storage, row: codec } = schema.tableNamed(changes.table);
+  for (const row of storedRowsOf(group, changes))
+    yield storage ? decodeRecord(codec, row as EncodedRecord) : row;
+}
 
 function decodeRowChanges(group: SealedGroup): RowChanges {
   const { state, cancellations } = group;

@@ -162,7 +162,7 @@ function changeGroup(groups: Map<number, Set<HoldRow>>, key: number, hold: HoldR
 
 /** In `active` and `ended`, `lines` is the sum of `holdSizeInLines`. Lines take most of a hold's memory. */
 class HoldStorage implements RowStorage<HoldRow> {
-  /** The active holds, in no particular order. */
+  /** The active holds, oldest first. */
   readonly active = { byPosition: new Map<number, HoldRow>(), lines: 0 };
   /** The ended holds, in the order in which they last ended. */
   readonly ended = { rows: new PackedRows(holdRow, ({ hold }) => hold[0]), lines: 0 };
@@ -261,14 +261,6 @@ export const holdsTable = table({
   code: 5,
   row: holdRow,
   key: ["position"],
-  columns: {
-    extended_at: "extended.at",
-    ended: "end.how",
-    ended_position: "end.position",
-    ended_at: "end.at",
-    ended_tick: "end.tick",
-    order_number: "end.order",
-  },
   isPersonal: true,
   // Active holds come first, in creation order. Ended holds follow in the order in which they ended, with ties broken
   // by creation order.

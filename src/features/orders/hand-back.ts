@@ -37,7 +37,7 @@ export const handBackRefusals = [movementRefused, purchaseChanged] as const;
 
 /**
  * `outMinor` is to leave the till or the bank. Of that, `replacedMinor` was until now the provider's to pay. A command
- * without `context` comes from a restore or an older release, and its money has moved already.
+ * without `context` comes from a restore, or was sent under older rules, and its money has moved already.
  */
 export function checkHandBack(
   transaction: Transaction,

@@ -89,10 +89,10 @@ const orderOutcomeCodes = { order: 0, cancellation: 9 } as const;
 
 function storedReplyCodec(replies: readonly ReplyKind[]): Codec<StoredReply> {
   const remembered = replies.filter((each) => each.remembered === "reply");
-  for (const { name, code } of remembered)
+  for (const { name, code, other } of remembered)
     assert(
-      code !== orderOutcomeCodes.order && code !== orderOutcomeCodes.cancellation,
-      `an answer: the code ${code} of ${name} is taken`,
+      code !== orderOutcomeCodes.order && code !== orderOutcomeCodes.cancellation && other === undefined,
+      `an answer: the code ${code} of ${name} is taken, or it has a second code, which \`read\` does not know`,
     );
   const written = union("an answer", byKind, remembered);
   const outcome: Codec<Outcome> = {

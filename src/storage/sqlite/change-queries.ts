@@ -51,7 +51,9 @@ export function prepareChangeQuery(
   const journalAt = (position: number): JournalRow | undefined => readJournalRow(database, position);
 
   const withKey = (key: Hash128, after: number): readonly JournalRow[] =>
-    [...openKeyFinder()(key, after)].reverse().flatMap((position) => journalAt(position) ?? []);
+    [...openKeyFinder()(key, after)]
+      .reverse()
+      .map((position) => present(journalAt(position), "an indexed change"));
 
   const stateOf = (order: number): OrderState => present(orderNumbered(order), `order ${order}`);
 

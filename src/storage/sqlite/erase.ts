@@ -27,6 +27,8 @@ type RowChangeListener = (before: Hash128, after: Hash128) => void;
 const fillerSql = (column: string): string =>
   `iif(${column} IS NULL, NULL, replace(hex(zeroblob(octet_length(${column}))), '00', 'x'))`;
 
+export const overwriteOrdersSql = `UPDATE orders SET ${["customer", "reference", "details"].map((column) => `${column} = ${fillerSql(column)}`)}`;
+
 /**
  * Returns a function that carries out the customer erasures recorded in the given journal rows. Call it inside a
  * transaction. Rows without personal texts stay as they are.
@@ -38,8 +40,7 @@ export function customerEraser(
   database: DatabaseSync,
 ): (journal: readonly JournalRow[], changed?: RowChangeListener) => void {
   const selectOrder = database.prepare("SELECT * FROM orders WHERE number = +?");
-  const fillers = ["customer", "reference", "details"].map((column) => `${column} = ${fillerSql(column)}`);
-  const overwriteOrder = database.prepare(`UPDATE orders SET ${fillers.join()} WHERE number = +?`);
+  const overwriteOrder = database.prepare(`${overwriteOrdersSql} WHERE number = +?`);
   const eraseOrder = database.prepare(
     "UPDATE orders SET customer = NULL, reference = NULL, details = ? WHERE number = +?",
   );

@@ -114,8 +114,9 @@ function storedRepliesQuery(database: DatabaseSync) {
         const key = hashFromBlob(keys, place * 16);
         for (const position of positionsOf(key)) {
           const [record] = readRecordsAt(database, "answers", [position]);
-          const answer = record && decodeRecord(schema.answer, record);
-          if (answer === undefined || !isStoredUnderKey(answer, key)) continue;
+          // A reply that damage hides must not make a retry look new.
+          const answer = decodeRecord(schema.answer, present(record, "an indexed reply"));
+          if (!isStoredUnderKey(answer, key)) continue;
           found.push([place, answer]);
           break;
         }

@@ -5,14 +5,14 @@ import { itemId, logIndex, term } from "../../lib/units.ts";
 import type { RowChanges } from "../../market/state/state.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { sampleRows } from "../store/sample-entries.test-support.ts";
-import { changedRowsOf, type SealedGroup } from "./tables/entry-group.ts";
+import { type SealedGroup, storedRowsOf } from "./tables/entry-group.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 
 const entryCount = 50;
 const itemsPerEntry = 1_000;
 
 const countRows = (group: SealedGroup) =>
-  group.tables.flatMap((changes) => [...changedRowsOf(group, changes)]).length;
+  group.tables.flatMap((changes) => [...storedRowsOf(group, changes)]).length;
 
 /** The rows of a log entry that only writes 1,000 items, with ids starting at `firstId`. */
 function entryWithItems(firstId: number): RowChanges {

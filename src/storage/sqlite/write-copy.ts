@@ -21,7 +21,7 @@ import type { Table } from "../../market/tables/table.ts";
 import type { Counters } from "../../market/values/counters.ts";
 import type { CopyProgress } from "../store/port.ts";
 import { type AppendOnlyTable, decodeRange, readRange, rowFormats } from "../store/row-ranges.ts";
-import { customerEraser } from "./erase.ts";
+import { customerEraser, overwriteOrdersSql } from "./erase.ts";
 import { trimFulfillments } from "./indexes/fulfillment-index.ts";
 import type { IndexWriter } from "./indexes/index-writer.ts";
 import { trimRuns } from "./indexes/sorted-runs.ts";
@@ -242,7 +242,8 @@ function removeRowsBeyond(database: DatabaseSync, { nextOrder: orders, position 
   };
   subtract("orders", orders);
   for (const table of tablesKeyedByPosition) subtract(table, position);
-  database.prepare("DELETE FROM orders WHERE number >= +?").run(orders);
+  for (const change of [overwriteOrdersSql, "DELETE FROM orders"])
+    database.prepare(`${change} WHERE number >= +?`).run(orders);
   for (const table of ["journal", "answers"] as const) removeRecordsAfter(database, table, position);
   for (const table of ["cancellations", "returns", "order_events", "payment_events", "refunds", "erasures"]) {
     database.prepare(`DELETE FROM ${table} WHERE position > +?`).run(position);

@@ -105,7 +105,7 @@ export function groupWriter(
       tables.answers.end();
       sessionAnswers.end();
       writeState(group.state);
-      changes?.rememberedThrough(group.state.counters.position);
+      changes?.rememberedThrough(group.state.counters.position, group.cancellations.length);
       if (!revenue.isBehind) revenue.step();
     },
     "IMMEDIATE",

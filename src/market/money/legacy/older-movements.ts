@@ -141,7 +141,7 @@ function isInDoubt(purchase: PurchaseOrders, debtMinor: number): boolean {
   return debtMinor !== (balance.owedBy === "shop" ? -1 : 1) * (balance.amountMinor ?? 0);
 }
 
-/** What concerns the whole purchase: the confirmed refunds as one movement, a write-off, and a stop. */
+/** What concerns the whole purchase: what a program has confirmed at the provider, a write-off, and a stop. */
 export function olderStepsOf({ states: all, missingOrders }: PurchaseOrders): readonly BookStep[] {
   // Commands of older kinds are refused once the book has a change of its own.
   const end = Math.min(Number.MAX_SAFE_INTEGER, ...all.flatMap(bookEventsOf).map(({ position }) => position));

@@ -3,6 +3,7 @@
  * requires shipping, with the order's latest state in this database. The column `changed` is the log position of the
  * order's last change. A query about an earlier position cannot use that row, and must examine the order itself.
  */
+
 import type { DatabaseSync } from "node:sqlite";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { type FulfillmentState, fulfillmentStateOf } from "../../../market/changes/order-units.ts";
@@ -12,7 +13,8 @@ import { orderChangesLoader } from "../tables/order-changes.ts";
 import { prepareColumn } from "../tables/statements.ts";
 import type { StateBounds } from "../tables/tables.ts";
 import type { DescendingList } from "./intersect-descending.ts";
-import { iterateInChunks, mergeDescending, numbersPerChunk } from "./order-finder.ts";
+import { iterateInChunks, numbersPerChunk } from "./order-finder.ts";
+import { uniteDescending } from "./payment-index.ts";
 
 export interface FulfillmentWriter {
   add(order: OrderRow): void;
@@ -104,5 +106,5 @@ export function fulfillmentFinder(
     (before) =>
       states
         .map((state) => inState(state, after, before))
-        .reduce(mergeDescending, changedSince(asOf, after, before));
+        .reduce((all, more) => uniteDescending(all, more), changedSince(asOf, after, before));
 }

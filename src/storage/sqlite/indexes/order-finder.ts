@@ -5,11 +5,13 @@
  * No statement or transaction stays open while the caller handles a number. So the caller may stop anywhere, and later
  * resume below the last number. Resuming costs one look-up in each sorted run of the index (sorted-runs.ts).
  */
+
 import type { DatabaseSync } from "node:sqlite";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { prepareColumn, transactional } from "../tables/statements.ts";
 import { hashOfItem, hashOfText } from "./order-hashes.ts";
+import { uniteDescending } from "./payment-index.ts";
 import { liveRunsReader, runSearcher } from "./sorted-runs.ts";
 
 /** Finds the orders that match `value` and have numbers between `after` and `before` (both exclusive), newest first. */
@@ -33,7 +35,7 @@ export function orderFinder(database: DatabaseSync): OrderFinder {
     ofItem: (item, ...range) => ofHash(hashOfItem(item), ...range),
     ofCustomer: (customer, ...range) => {
       const key = customerKey(customer);
-      return mergeDescending(ofHash(hashOfText("customer", key), ...range), spelledOtherwise(key, ...range));
+      return uniteDescending(ofHash(hashOfText("customer", key), ...range), spelledOtherwise(key, ...range));
     },
     ofReference: (reference, ...range) => ofHash(hashOfText("reference", reference), ...range),
   };
@@ -65,18 +67,6 @@ function unnormalisedCustomerFinder(database: DatabaseSync): FindOrders<string> 
   return iterateInChunks(
     (key, after, before) => select.all(hashOfText("customer", key), after, before) as OrderNumber[],
   );
-}
-
-/** Merges two descending lists of order numbers into one, without duplicates. */
-export function* mergeDescending(a: Iterable<OrderNumber>, b: Iterable<OrderNumber>): Iterable<OrderNumber> {
-  const others = b[Symbol.iterator]();
-  let other = others.next();
-  for (const number of a) {
-    for (; other.done !== true && other.value >= number; other = others.next())
-      if (other.value > number) yield other.value;
-    yield number;
-  }
-  for (; other.done !== true; other = others.next()) yield other.value;
 }
 
 /**

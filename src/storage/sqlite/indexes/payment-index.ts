@@ -33,12 +33,12 @@ export function paymentEventWriter(database: DatabaseSync): (row: JournalRow) =>
 }
 
 /** Yields each number of these descending lists once, in descending order. */
-export function* uniteDescending(...lists: readonly Iterable<number>[]): Iterable<number> {
+export function* uniteDescending<T extends number>(...lists: readonly Iterable<T>[]): Iterable<T> {
   const cursors = lists.map((list) => list[Symbol.iterator]());
   const advance = (cursor: Iterator<number>): number => cursor.next().value ?? -1;
   const heads = cursors.map(advance);
   for (let top = Math.max(...heads); top >= 0; top = Math.max(...heads)) {
-    yield top;
+    yield top as T;
     for (const [i, cursor] of cursors.entries()) if (heads[i] === top) heads[i] = advance(cursor);
   }
 }

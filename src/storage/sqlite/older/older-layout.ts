@@ -1,5 +1,5 @@
 /**
- * Reads the file formats 3 to 6, which releases up to 2.0 wrote. No other code knows their layout.
+ * Reads the file formats 3 to 6, which releases up to 2.0 wrote. No code outside this folder knows their layout.
  *
  * Temporary views and tables hide the file's own ones of the same name. So a read-only connection appears to have
  * today's tables, and the ordinary readers work on it. Its sorted runs and its index of changes appear empty.
@@ -22,62 +22,79 @@ export function hasOlderLayout(database: DatabaseSync): boolean {
 /** A table of an old file that holds one column of another table. A row without an entry there has the value `absent`. */
 type SideColumn = readonly [table: string, column: string, absent?: number];
 
-interface SplitTable {
-  readonly key: string;
-  /** The name of the key in the side tables. */
-  readonly sideKey: string;
-  readonly columns: Readonly<Record<string, SideColumn>>;
-}
-
-const split = (key: string, sideKey: string, columns: SplitTable["columns"]): SplitTable => ({
-  key,
-  sideKey,
-  columns,
-});
+type SplitTable = readonly [
+  key: string,
+  keyInSideTables: string,
+  columns: Readonly<Record<string, SideColumn>>,
+];
 
 /** The tables that had some of today's columns in side tables. */
 const splitTables: Readonly<Record<string, SplitTable>> = {
-  state: split("one", "one", {
-    rules: ["rules", "version", 1],
-    earlier_keys_until: ["rules", "earlier_keys_until", 0],
-    time: ["clock", "at", 0],
-  }),
-  orders: split("number", "number", { details: ["order_details", "details"] }),
-  answers: split("position", "position", { place: ["batches", "place"] }),
-  items: split("id", "item", {
-    sku: ["skus", "sku"],
-    held: ["held", "units"],
-    terms: ["item_terms", "terms"],
-    links: ["item_links", "links"],
-    places: ["item_places", "places"],
-    written_off: ["item_write_offs", "units"],
-    committed: ["item_committed", "units"],
-    sell_volume: ["item_sell_volumes", "units"],
-  }),
-  holds: split("position", "position", {
-    sourcing: ["hold_sourcing", "sourcing"],
-    revision: ["hold_revisions", "revision"],
-    marks: ["hold_marks", "marks"],
-  }),
-  webhooks: split("id", "webhook", {
-    rotation: ["webhook_rotations", "rotation"],
-    options: ["webhook_options", "options"],
-    progress: ["webhook_progress", "progress"],
-  }),
-  sales: split("id", "sale", {
-    issued: ["presales", "issued"],
-    units_per_buyer: ["sale_limits", "units_per_buyer"],
-    pacing: ["sale_pacings", "pacing"],
-    wave_counts: ["sale_wave_counts", "counts"],
-    barriers: ["sale_barriers", "barriers"],
-  }),
-  item_defaults: split("id", "defaults", {
-    covers_bundles: ["item_defaults_bundles", "covers_bundles"],
-    sale_units_per_buyer: ["item_defaults_sales", "units_per_buyer"],
-  }),
-  staged_parts: split("position", "part", { is_dry_run: ["staged_dry_runs", "is_dry_run"] }),
-  access: split("id", "access", { hide_sales_figures: ["access_privacy", "hide_sales_figures"] }),
-  waiting_list: split("position", "position", { rank: ["waiting_list_ranks", "rank"] }),
+  state: [
+    "one",
+    "one",
+    {
+      rules: ["rules", "version", 1],
+      earlier_keys_until: ["rules", "earlier_keys_until", 0],
+      time: ["clock", "at", 0],
+    },
+  ],
+  orders: ["number", "number", { details: ["order_details", "details"] }],
+  answers: ["position", "position", { place: ["batches", "place"] }],
+  items: [
+    "id",
+    "item",
+    {
+      sku: ["skus", "sku"],
+      held: ["held", "units"],
+      terms: ["item_terms", "terms"],
+      links: ["item_links", "links"],
+      places: ["item_places", "places"],
+      written_off: ["item_write_offs", "units"],
+      committed: ["item_committed", "units"],
+      sell_volume: ["item_sell_volumes", "units"],
+    },
+  ],
+  holds: [
+    "position",
+    "position",
+    {
+      sourcing: ["hold_sourcing", "sourcing"],
+      revision: ["hold_revisions", "revision"],
+      marks: ["hold_marks", "marks"],
+    },
+  ],
+  webhooks: [
+    "id",
+    "webhook",
+    {
+      rotation: ["webhook_rotations", "rotation"],
+      options: ["webhook_options", "options"],
+      progress: ["webhook_progress", "progress"],
+    },
+  ],
+  sales: [
+    "id",
+    "sale",
+    {
+      issued: ["presales", "issued"],
+      units_per_buyer: ["sale_limits", "units_per_buyer"],
+      pacing: ["sale_pacings", "pacing"],
+      wave_counts: ["sale_wave_counts", "counts"],
+      barriers: ["sale_barriers", "barriers"],
+    },
+  ],
+  item_defaults: [
+    "id",
+    "defaults",
+    {
+      covers_bundles: ["item_defaults_bundles", "covers_bundles"],
+      sale_units_per_buyer: ["item_defaults_sales", "units_per_buyer"],
+    },
+  ],
+  staged_parts: ["position", "part", { is_dry_run: ["staged_dry_runs", "is_dry_run"] }],
+  access: ["id", "access", { hide_sales_figures: ["access_privacy", "hide_sales_figures"] }],
+  waiting_list: ["position", "position", { rank: ["waiting_list_ranks", "rank"] }],
 };
 
 /** Every format has these tables, so a file without one is damaged. Any other may be missing, and then counts as empty. */
@@ -103,7 +120,7 @@ export function presentOlderLayout(database: DatabaseSync): void {
 /** Uses subqueries, which SQLite runs only for the columns that a query reads. With joins, `max(number)` would scan. */
 function joinedSql(
   name: string,
-  { key, sideKey, columns }: SplitTable,
+  [key, sideKey, columns]: SplitTable,
   existing: ReadonlySet<unknown>,
 ): string {
   const added = Object.entries(columns).map(([newName, [table, column, absent = "NULL"]]) => {

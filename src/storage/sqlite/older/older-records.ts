@@ -57,8 +57,14 @@ const answers: OlderRecords = {
   },
 };
 
+/** The columns of holds that were not named after their fields. */
+const holdColumns = {
+  ...{ extended_at: "extended.at", ended: "end.how", ended_position: "end.position" },
+  ...{ ended_at: "end.at", ended_tick: "end.tick", order_number: "end.order" },
+};
+
 function rowsOf(table: Table): OlderRecords {
-  const { columns } = layoutOfFields(table);
+  const { columns } = layoutOfFields({ ...table, ...(table.name === "holds" && { columns: holdColumns }) });
   return {
     columns: columns.map(({ name }) => name),
     select: "position, ? AS bytes",

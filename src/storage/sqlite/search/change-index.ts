@@ -8,7 +8,8 @@
  * - `change_mark` is the position up to which both are complete. Readers scan the changes after it.
  *
  * No order waits for this index. The writer thread builds it in short steps between its transactions. It remembers what
- * it has just written, and reads older rows from the tables. So a rebuilt file, a restored backup and a copied state can be used at once: their mark is merely low.
+ * it has just written, and reads older rows from the tables. So a rebuilt file, a restored backup and a copied state can
+ * be used at once: their mark is merely low.
  */
 import type { DatabaseSync } from "node:sqlite";
 import { type JournalChange, schema } from "../../../app/schema.ts";
@@ -68,6 +69,8 @@ interface IndexedRow {
 
 /** Beyond this many hashes, the rows are forgotten, and read from the tables later. */
 const rememberedHashesMax = 200_000;
+/** A step must load each cancelled order, which takes as long as indexing this many hashes. */
+const hashesPerCancellation = 200;
 
 /** Create a new writer after a transaction has failed. */
 export interface ChangeIndexWriter {
@@ -77,12 +80,12 @@ export interface ChangeIndexWriter {
   readonly isRemembering: boolean;
   /** Call it for each new order and each new row of the journal, and then `rememberedThrough`. */
   remember(row: Pick<ChangeRow, "position" | "at">, changes: ChangeRow["changes"]): void;
-  rememberedThrough(position: number): void;
+  rememberedThrough(position: number, cancellations: number): void;
   /** Indexes the next changes. Call it in a transaction. If it meets a damaged block, it empties the index. */
   step(): void;
 }
 
-/** Indexing begins once more than `lagMax` positions wait. A step works for about `stepMs`, and indexes at least one. */
+/** Indexing begins once more than `lagMax` positions wait. A step reads the tables for about `stepMs`. */
 export function changeIndexWriter(
   database: DatabaseSync,
   { lagMax, stepMs } = { lagMax: 256, stepMs: 25 },
@@ -167,8 +170,11 @@ export function changeIndexWriter(
       }
       if (remembered.hashCount > rememberedHashesMax) remembered = undefined;
     },
-    rememberedThrough(position) {
-      if (remembered !== undefined) remembered.through = position;
+    rememberedThrough(position, cancellations) {
+      if (remembered === undefined) return;
+      remembered.through = position;
+      remembered.hashCount += hashesPerCancellation * cancellations;
+      if (remembered.hashCount > rememberedHashesMax) remembered = undefined;
     },
     step() {
       const range = unindexed.get();

@@ -41,11 +41,7 @@ export function bulkInsert(
   /** A bit mask of the columns that are not null in at least one of the buffered rows. */
   let bound = 0;
   const insertAll = (): void => {
-    let insert = many.get(bound);
-    if (insert === undefined) {
-      insert = insertOf(rowsPerStatement, bound);
-      many.set(bound, insert);
-    }
+    const insert = many.getOrInsertComputed(bound, () => insertOf(rowsPerStatement, bound));
     let kept = 0;
     for (let i = 0; i < length; i++) if ((bound >> (i % width)) & 1) values[kept++] = values[i] as SqlValue;
     values.length = kept;

@@ -33,7 +33,7 @@ import type { CancellationRow, OrderRow, ReturnRow } from "../../../market/table
 import { orderRow } from "../../../market/tables/rows.ts";
 import type { Counters } from "../../../market/values/counters.ts";
 import { decodeJournalRow } from "./journal-rows.ts";
-import { decodeRecord, type EncodedRecord } from "./record-blocks.ts";
+import type { EncodedRecord } from "./record-blocks.ts";
 
 /** The state after a log entry, apart from the rows of tables. */
 export interface StateAfterEntry {
@@ -97,13 +97,6 @@ export const journalOf = ({ journal, rowBytes }: SealedGroup): JournalRow[] =>
 /** The rows of one of the group's `tables`, as `TableWriter.putAsStored` takes them. */
 export const storedRowsOf = ({ rowBytes }: SealedGroup, { rows }: SealedChanges): Iterable<unknown> =>
   "columns" in rows ? fromColumns(rows) : recordsAt(rowBytes, rows);
-
-/** Decodes the rows of one of the group's `tables`. */
-export function* changedRowsOf(group: SealedGroup, changes: SealedChanges): Iterable<unknown> {
-  const { storage, row: codec } = schema.tableNamed(changes.table);
-  for (const row of storedRowsOf(group, changes))
-    yield storage ? decodeRecord(codec, row as EncodedRecord) : row;
-}
 
 function sealChanges({ table, removed, rows }: TableChanges): SealedChanges {
   return schema.tableNamed(table).storage
@@ -229,9 +222,7 @@ export class EntryGroup {
     }
     for (const row of returnsIn(rows.journal)) {
       for (const { moved } of row.lines) this.weight += moved?.length ?? 0;
-      const returns = this.returns.get(row.order);
-      if (returns === undefined) this.returns.set(row.order, [row]);
-      else returns.push(row);
+      this.returns.getOrInsert(row.order, []).push(row);
     }
     for (const event of orderEventsIn(rows.journal)) {
       if ("moved" in event) this.weight += event.moved.length;
@@ -273,12 +264,7 @@ export class EntryGroup {
     const { id } = answer;
     this.weight += id.kind === "session" ? sessionReplyWeight(answer) : 1;
     if (id.kind === "session") {
-      let answers = this.#sessionAnswers.get(id.session);
-      if (answers === undefined) {
-        answers = new Map();
-        this.#sessionAnswers.set(id.session, answers);
-      }
-      answers.set(id.sequence, answer);
+      this.#sessionAnswers.getOrInsertComputed(id.session, () => new Map()).set(id.sequence, answer);
       return;
     }
     const [word, offset] = [first32BitsOfKey(id.key), this.#encode(schema.answer, answer, this.#answerBytes)];

@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
+import { mkdtempDisposableSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
 import { testSeed } from "../../../../scripts/test-seed.ts";
+import { byDepth } from "../../../lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
-import { memoryDatabase } from "../databases.test-support.ts";
+import { memoryDatabase, openDatabase } from "../databases.test-support.ts";
 import {
   blockTableSql,
   readRecords,
@@ -78,4 +82,35 @@ test("a look-up throws if a distance, a length, a bound or the padding of its bl
     [8, 5, "0101aa0201bb0201cc00"],
   ] as const)
     assert.throws(() => read(...(damaged as unknown as [number, number, string])), SyntaxError, `${damaged}`);
+});
+
+test("no erased text stays in the file after its block was trimmed and written again", () => {
+  using scratch = mkdtempDisposableSync(join(tmpdir(), "bazaar-blocks-"));
+  // With the first two seeds, SQLite leaves a copy of a deleted block.
+  for (const seed of [
+    420,
+    2_334,
+    ...Array.from({ length: byDepth(3, 100, 4_000) }, (_, i) => testSeed + i),
+  ]) {
+    const [random, file] = [seededRandom(seed), join(scratch.path, `${seed}`)];
+    const between = (low: number, high: number) => integerBetween(random, low, high);
+    rmSync(file, { force: true });
+    using database = openDatabase(file);
+    database.exec(`PRAGMA secure_delete = ON; PRAGMA synchronous = OFF; ${blockTableSql("journal")}; BEGIN`);
+    const [count, bytesMax, groupSize] = [between(50, 400), between(30, 600), between(0, 20)];
+    const [writer, kept] = [recordWriter(database, "journal"), between(1, count)];
+    const writeFrom = (first: number) => {
+      for (let position = first; position <= count; position++) {
+        writer.add({ position, bytes: Buffer.alloc(between(20, bytesMax), "secret") });
+        if (position === count || between(0, groupSize) === 0) writer.end();
+      }
+    };
+    writeFrom(1);
+    removeRecordsAfter(database, "journal", kept);
+    writeFrom(kept + 1);
+    for (let position = 1; position <= count; position++)
+      shortenRecord(database, "journal", { position, bytes: Uint8Array.of(1) });
+    database.exec("COMMIT");
+    assert.ok(!readFileSync(file).includes("secret"), `seed ${seed}`);
+  }
 });

@@ -99,7 +99,6 @@ function recordsIn(block: Block, after = 0, through = block.last): EncodedRecord
   return found;
 }
 
-/** The records' positions must ascend. */
 export function recordWriter(database: DatabaseSync, table: BlockTable): RowWriter<EncodedRecord> {
   const insert = cachedStatement(database, `INSERT INTO ${table} VALUES (?, ?, ?)`);
   const block = new ByteWriter(blockBytesMax);
@@ -111,7 +110,11 @@ export function recordWriter(database: DatabaseSync, table: BlockTable): RowWrit
   return {
     add({ position, bytes }) {
       if (block.length + recordHeaderBytesMax + bytes.length > blockBytesMax) end();
-      if (block.length === 0) [first, last] = [position, position - 1];
+      if (block.length === 0) {
+        assert(blockAt(database, table, position) === undefined, "a block follows the stored ones");
+        [first, last] = [position, position - 1];
+      }
+      assert(position > last, "the positions of records ascend");
       appendRecord(block, position - last, bytes);
       last = position;
     },
@@ -180,7 +183,9 @@ export function shortenRecord(database: DatabaseSync, table: BlockTable, shorter
 
 export function removeRecordsAfter(database: DatabaseSync, table: BlockTable, position: number): void {
   const straddling = blockAt(database, table, position + 1);
-  cachedStatement(database, `DELETE FROM ${table} WHERE last > +?`).run(position);
+  // Deleting makes SQLite move rows, and leave copies that a later erasure would miss. So blank them first.
+  for (const change of [`UPDATE ${table} SET records = zeroblob(length(records))`, `DELETE FROM ${table}`])
+    cachedStatement(database, `${change} WHERE last > +?`).run(position);
   const writer = recordWriter(database, table);
   for (const record of straddling ? recordsIn(straddling, 0, position) : []) writer.add(record);
   writer.end();

@@ -1,5 +1,5 @@
 /**
- * The SQL tables of a replica's database. People query them too, so whatever they may search for is a plain column.
+ * The SQL tables of a replica's database. People query them too, so orders and items have plain columns.
  * Lists are JSON. Hashes and idempotency keys are hexadecimal text, or 16-byte blobs for which `hex()` returns the same
  * text. The tables that features declare are generated in described-tables.ts. These choices are for speed:
  *
