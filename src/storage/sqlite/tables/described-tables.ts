@@ -132,12 +132,12 @@ export function tableWriter(database: DatabaseSync, table: Table): TableWriter {
     for (const row of rows) replace.add(columns.map((column) => columnValue(column, row)));
     replace.end();
   }
-  const encode = (row: unknown): EncodedRecord => ({
-    position: (row as EncodedRecord).position,
-    bytes: encodeBriefly(table.row, row).slice(),
-  });
+  function* encode(rows: Iterable<unknown>): Iterable<EncodedRecord> {
+    for (const row of rows)
+      yield { position: (row as EncodedRecord).position, bytes: encodeBriefly(table.row, row).slice() };
+  }
   return {
-    put: (rows) => putAsStored(table.storage ? Iterator.from(rows).map(encode) : rows),
+    put: (rows) => putAsStored(table.storage ? encode(rows) : rows),
     putAsStored,
     remove(keys) {
       const firstParts: KeyPart[] = [];
