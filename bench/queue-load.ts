@@ -10,7 +10,7 @@ import { present } from "../src/lib/assert.ts";
 import { readSecret } from "../src/processes/supervisor/data-directory/data-directory.ts";
 import { queuePath } from "./browsers.ts";
 import { type BenchmarkSystem, bazaarSystem, type Server } from "./servers.ts";
-import { buyersInTurn, loopOverBuyers, type Workload } from "./works.ts";
+import { buyersInTurn, loopOverBuyers, scriptedLoop, type Workload } from "./works.ts";
 
 const tokenLifetimeMs = 3_600_000;
 
@@ -57,6 +57,16 @@ function pollTemplate(hasToken: boolean): string {
   const headers = hasToken ? request.headers : { "content-type": "application/json" };
   return formatRequest({ ...request, headers: { ...headers, "content-length": "%d" }, body: "%s" });
 }
+
+/** Gives the bare server the headers of a poll, with a token. The body is an order, which is all that it understands. */
+export const measureBarePolls: Workload["measure"] = (server, seconds) => {
+  const token = createBuyerToken("none", "customer-1", Date.now() + tokenLifetimeMs);
+  const body = JSON.stringify({ type: "buy", lines: [{ id: 1, quantity: 1 }] });
+  const script = `
+local text = string.format(${JSON.stringify(pollTemplate(true))}, "${token}", ${body.length}, '${body}')
+request = function() return text end`;
+  return scriptedLoop(script, 64, 1)(server, seconds);
+};
 
 /**
  * Measures how fast a market answers queue polls. Buyers take turns on 64 connections, and send tokens if the market

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import type { MarketOptions } from "../lab/harness/market.ts";
 import { cacheLimits } from "../src/api/http/request/limits.ts";
 import { type EngineServers, startEtcd, startPostgres } from "../test/proof/engine-log.ts";
-import { bazaarWithSale, measurePolls } from "./queue-load.ts";
+import { bazaarWithSale, measureBarePolls, measurePolls } from "./queue-load.ts";
 import {
   type BenchmarkSystem,
   baselineWithApiKey,
@@ -16,7 +16,7 @@ import {
   prefilledBazaar,
 } from "./servers.ts";
 import { hotItemHoldLoad, shopOrderLoad, shopReadLoad } from "./shop-load.ts";
-import { buildBatchRequests, oneItemOrders, shopItemCount } from "./workload.ts";
+import { buildBatchRequests, shopItemCount } from "./workload.ts";
 import {
   closedLoop,
   measureIdle,
@@ -120,7 +120,7 @@ export const shopSystems = {
 } as const;
 
 const measurePollsOrBaselineRequests: Workload["measure"] = (server, seconds) =>
-  (server.market === undefined ? closedLoop({ requests: oneItemOrders }) : measurePolls)(server, seconds);
+  (server.market === undefined ? measureBarePolls : measurePolls)(server, seconds);
 
 const namesOf = (...systems: readonly BenchmarkSystem[]): readonly string[] =>
   systems.map(({ name }) => name);

@@ -104,7 +104,8 @@ export function fulfillmentFinder(
   const changedSince = iterateInChunks<number>((...values) => changed.all(...values) as OrderNumber[]);
   return (states, after, asOf = Number.MAX_SAFE_INTEGER) =>
     (before) =>
-      states
-        .map((state) => inState(state, after, before))
-        .reduce((all, more) => uniteDescending(all, more), changedSince(asOf, after, before));
+      uniteDescending(
+        ...states.map((state) => inState(state, after, before)),
+        changedSince(asOf, after, before),
+      );
 }
