@@ -1,10 +1,12 @@
 /** Applies commands to a restored market before its first start, with the restore as their actor. */
 
 import { type Command, requiredRules } from "../../app/schema.ts";
+import { holdsTable } from "../../features/holds/tables.ts";
 import { assert } from "../../lib/assert.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
-import { accessSince, correctionsSince } from "../../market/versions.ts";
+import { tableIndexOf } from "../../market/state/market.ts";
+import { accessSince, correctionsSince, recordedFactsSince } from "../../market/versions.ts";
 import { restoreActor } from "../../storage/archive/reading/irreversible.ts";
 import { appendEntry, type ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 
@@ -19,13 +21,24 @@ interface ApplyOptions {
   readonly body?: Hash128 | undefined;
 }
 
+/** Older rules leave an erased customer's hold active, and its payment would bring the name back. */
+const rulesToEndHolds = ({ market }: ReplayedMarket, command: Command): number =>
+  command.kind === "forget-customer" &&
+  tableIndexOf(market, holdsTable).activeHoldsOf(command.customer).length > 0
+    ? recordedFactsSince
+    : 0;
+
 /** Returns whether the market accepted the command. */
 export async function tryApply<Given extends AnyCommand>(
   restored: ReplayedMarket,
   command: Given,
   { at = restored.atMs, minRules = correctionsSince, body }: ApplyOptions = {},
 ): Promise<boolean> {
-  const version = Math.max(minRules, requiredRules(command));
+  const version = Math.max(
+    minRules,
+    requiredRules(command),
+    rulesToEndHolds(restored, command as AnyCommand as Command),
+  );
   if (version > restored.market.rules.version)
     await appendEntry(restored, { at: restored.atMs, commands: [{ kind: "adopt-rules", version }] });
   const withActor: AnyCommand = { ...command, by: { ...command.by, ...restoreActor } };

@@ -721,3 +721,21 @@ for (const wasErased of [false, true])
       }
     },
   );
+
+longTest(
+  "a restore to before an upgrade keeps the hold of a customer erased since then from being paid",
+  async (t) => {
+    const [shop] = await createShopWithOrders(t, 16);
+    const hold = [1, 2, 3, 4];
+    const limits = { ticks: 600, ticksMax: 600, unitsMax: 9 };
+    await shop.run(
+      command("hold", { hold, shape: "single", lines: [named("Lamp", 1)], customer: "bob", ...limits }),
+    );
+    const [moment, changes] = [Date.now(), [shop.state.market.position]];
+    await shop.run({ kind: "adopt-rules", version: latestRules });
+    await shop.run({ kind: "forget-customer", customer: "bob", orders: [], changes });
+    const restored = await shop.restore(moment);
+    const [reply] = await restored.run(command("confirm-hold", { hold, reference: "pi_9" }));
+    assert.partialDeepStrictEqual(reply, { kind: "refused", refusal: { reason: "hold-expired" } });
+  },
+);
