@@ -83,13 +83,14 @@ export const testGroups: readonly TestGroup[] = [
   // Only `npm run prove` runs these tests, because cheaper tests cover the same behaviour:
   // - forget-customer: readers.test.ts also erases a customer.
   // - office-guides: office.test.ts and office-money.test.ts use the same dialogs, but do not read the pages.
+  // - older-money/released: older-money/histories.test.ts makes the same comparison on drawn data.
   // - orders-first: unit tests show that orders take priority over list queries.
   // - patroni: engine-checks.test.ts and the alerts' cases judge the same counts, but do not take them from Patroni.
   // - record-label: office.test.ts visits the same screens.
   // - server-guides, tool-guides: other tests run the same subcommands, but do not take them from the pages.
   defineTestGroup(
     "variants",
-    /^test\/processes\/\w+\/(forget-customer|office-guides|orders-first|patroni|record-label|server-guides|tool-guides)\./,
+    /^test\/(older-money\/released|processes\/\w+\/(forget-customer|office-guides|orders-first|patroni|record-label|server-guides|tool-guides))\./,
     600_000,
   ),
   defineTestGroup("unit", /^(src|published|lab|scripts|test\/frozen)\//, 300_000),

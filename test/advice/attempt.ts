@@ -178,7 +178,7 @@ function validBodies(attempt: Attempt): readonly (readonly [routes: RegExp, body
     [/correct/, { refundId: 1, refundMinor: 5 }],
     [/payment$/, { paid: "provider", reference: name }],
     [/movements$/, { amountMinor: 1, method: "cash" }],
-    [/copy$/, { payments: [] }],
+    [/copy$/, { version: 0, payments: [] }],
     [/refusal$/, { claim: "m1.0", attempt: 1 }],
     [/fulfillments.cancel/, { id: 1 }],
     [/tracking/, { id: 1, tracking: "DHL 1" }],

@@ -250,7 +250,7 @@ export const stockCases: Cases = {
     (a) => ({ name: a.unused }),
   ),
 
-  "out-of-range on GET /(orders|stocks|changes|reports/cash-book)$":
+  "out-of-range on GET /(orders|purchases|stocks|changes|reports/cash-book)$":
     "Takes an export over HTTP/1.0 that exceeds its temporary file.",
   "out-of-range on cancel|return": "Takes a stock near 2^53, or returns with thousands of parts.",
   "out-of-range on import": {

@@ -1,6 +1,6 @@
 /** Compares every order's purchase in test/released with what 2.0 shows. Other tests compare the recorded replies. */
 import { readdirSync } from "node:fs";
-import { fullTest } from "../../src/lib/depth.test-support.ts";
+import { test } from "node:test";
 import { checkOutRelease, needsRelease, programPaths } from "../payouts/old-release.ts";
 import { type ReleasedFormat, unpackReleasedData } from "../processes/released.test-support.ts";
 import { compareReleases } from "./compare-releases.ts";
@@ -9,7 +9,7 @@ const formats = readdirSync(new URL("../released", import.meta.url)).flatMap(
   (name) => (/^format-(\d+(?:-stocks)?)$/.exec(name)?.[1] as ReleasedFormat | undefined) ?? [],
 );
 
-fullTest("the data of every released format keeps the cash book and the debts that 2.0 shows", async (t) => {
+test("the data of every released format keeps the cash book and the debts that 2.0 shows", async (t) => {
   const { skip } = needsRelease("2.0");
   if (skip) return t.skip(skip);
   const release = checkOutRelease(t, "2.0", programPaths);

@@ -257,7 +257,18 @@ test("a published system's broken promise is shown with the facts that prove the
   };
   const before = await placed();
   await eventually("orders that only the leader has", async () => (await placed()) > before + 20);
+  // The promise is judged by the latest orders, so further ones would soon push the lost ones out of sight.
+  await click("Send them home");
+  await other.getByRole("button", { name: "Let them shop" }).waitFor();
   await click("Kill for good");
+  await other
+    .getByRole("heading", { name: /order-3 is down/ })
+    .first()
+    .waitFor();
+  await eventually("an order at the next leader", async () => {
+    const { name } = dataOf(await call(`${unsafe.url}/stocks`))[0];
+    return (await call(`${unsafe.url}/orders`, { body: { name, quantity: 1, type: "sell" } })).status === 200;
+  });
   await choose("Promises");
   const broken = other.locator(".promise.broken", { hasText: "Orders are kept" });
   await broken.getByText("broken", { exact: true }).waitFor();

@@ -191,7 +191,7 @@ test("order searches return the same results before, during and after the search
 });
 
 for (const source of ["the log", "a copy"]) {
-  test(`when a store learns through ${source} that a customer was erased, it removes their data from all files, including the search index`, async () => {
+  test(`when a store learns through ${source} that a customer was erased, it removes their data from all files, including the search index`, async (t) => {
     const store = await scratch.open();
     const bytes = () =>
       readdirSync(scratch.dir)
@@ -214,7 +214,8 @@ for (const source of ["the log", "a copy"]) {
         await store.beginCopy(),
       );
     await assertMatchesMemoryStore(appendEntries(store, entriesThroughErasure, totalEntries), totalEntries);
-    assert.deepEqual(bytes().match(/.{0,30}annika/gi), null);
+    // The searches above can delay the truncation of the write-ahead log until its next try.
+    await t.waitFor(() => assert.deepEqual(bytes().match(/.{0,30}annika/gi), null), { timeout: 15_000 });
   });
 }
 
