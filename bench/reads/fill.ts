@@ -3,7 +3,7 @@
  * ages give answers of the same size, and a read that searches the days between is found out.
  */
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { dayMs } from "../../src/lib/iso-time.ts";
 import { type Data, repeat, type Shop, times } from "../delay-shop.ts";
@@ -167,16 +167,22 @@ async function fill(market: TimedMarket, { days, ordersPerDay }: ShopSize): Prom
 export async function provideShop(entry: string, directory: string, size: ShopSize): Promise<Samples> {
   const samplesFile = join(directory, "samples.json");
   if (existsSync(samplesFile)) return JSON.parse(readFileSync(samplesFile, "utf8")) as Samples;
-  rmSync(join(directory, "data"), { recursive: true, force: true });
-  mkdirSync(directory, { recursive: true });
+  // A copy of a market refuses to start while the market is still where it last ran.
+  const filling = `${directory}.filling`;
+  for (const unfinished of [directory, filling]) rmSync(unfinished, { recursive: true, force: true });
+  mkdirSync(filling, { recursive: true });
   const definition = { name: "shop", resource: "items", currency: "EUR", items: [] };
-  const market = await TimedMarket.start(entry, todayMs - size.days * dayMs, { directory, definition });
+  const market = await TimedMarket.start(entry, todayMs - size.days * dayMs, {
+    directory: filling,
+    definition,
+  });
   let samples: Samples;
   try {
     samples = await fill(market, size);
   } finally {
     await market.close();
   }
+  renameSync(filling, directory);
   writeFileSync(samplesFile, JSON.stringify(samples));
   return samples;
 }
