@@ -23,8 +23,8 @@ import { prepareQueries, type ReaderQueries } from "../../src/storage/sqlite/que
 import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
 import { scrub } from "../../src/storage/sqlite/scrub.ts";
 import { hashToBlob } from "../../src/storage/sqlite/tables/columns.ts";
+import { decodeOrder } from "../../src/storage/sqlite/tables/journal-rows.ts";
 import { prepareColumn, selectValue } from "../../src/storage/sqlite/tables/statements.ts";
-import { decodeOrder } from "../../src/storage/sqlite/tables/undecoded-order.ts";
 import { entriesWriter, openSampleDatabase } from "../../src/storage/sqlite/write-entries.test-support.ts";
 import type { OrderFilter } from "../../src/storage/store/port.ts";
 import { drawFlips, type Flip, flipBit } from "./bit-flips.ts";

@@ -14,7 +14,7 @@ import { logIndex, term } from "../../src/lib/units.ts";
 import type { RowChanges } from "../../src/market/state/state.ts";
 import { readState } from "../../src/market/state/state-codec.ts";
 import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
-import { openMemoryStore } from "../../src/storage/store/memory-store.ts";
+import { MemoryStore } from "../../src/storage/store/memory-store.ts";
 import type { Store } from "../../src/storage/store/port.ts";
 import { sampleEntries } from "../../src/storage/store/sample-entries.test-support.ts";
 import { mostly, mutationsOfCorpus } from "./mutations.ts";
@@ -30,7 +30,7 @@ interface EncodedSnapshot {
 }
 
 async function buildSampleSnapshot(): Promise<EncodedSnapshot> {
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   const rows = sampleEntries({ seed: 3, ordersPerEntry: 3 });
   for (let i = 1; i <= sampleEntryCount; i++)
     store.append(logIndex(i), term(1), rows.next().value as RowChanges);
@@ -105,7 +105,7 @@ export async function stateCopyTargets(): Promise<Target[]> {
       }
     });
   return [
-    target("store/memory-copies", 10_000, async () => [openMemoryStore(), async () => {}]),
+    target("store/memory-copies", 10_000, async () => [new MemoryStore(), async () => {}]),
     target("store/sqlite-copies", 100, async () => {
       const scratch = new Scratch();
       scratch.begin();

@@ -43,7 +43,7 @@ export const nodeFiles: WalFiles = {
   freeBytes: (path) => diskOf(path).files.freeBytes(),
 };
 
-export function lockDirectory(directory: string): DirectoryLock {
+export function lockDirectory(directory: string): Pick<DirectoryLock, "release"> {
   const { store } = diskOf(directory);
   if (store.isLocked) {
     const message = `${directory} is in use by another process. Stop that one first.`;

@@ -19,7 +19,7 @@ const { copyNextRange: copyRange, describeCopying } = await import(
   "../../../src/storage/store/copying.test-support.ts"
 );
 const { snapshotState } = await import("../../../src/storage/store/snapshot-state.ts");
-const { openMemoryStore } = await import("../../../src/storage/store/memory-store.ts");
+const { MemoryStore } = await import("../../../src/storage/store/memory-store.ts");
 const { appendEntryRange: appendRange, sampleRows } = await import(
   "../../../src/storage/store/sample-entries.test-support.ts"
 );
@@ -92,7 +92,7 @@ describe("a store on a simulated disk", () => {
         const { index, state } = await store.load();
         assert.ok(index >= flushed, `seed ${seed}: ${index} is loaded, ${flushed} had been flushed`);
         if (index > flushed) kept++;
-        const model = openMemoryStore();
+        const model = new MemoryStore();
         const entries = sampleRows();
         appendRange(entries, 0, index, [model]);
         assert.deepEqual(sorted(state), sorted((await model.load()).state));
@@ -111,7 +111,7 @@ describe("a store on a simulated disk", () => {
   });
 
   it("after a power failure, the store resumes copying another replica's state without losing any completed step", async () => {
-    const source = openMemoryStore();
+    const source = new MemoryStore();
     appendRange(sampleRows(), 0, 300, [source]);
     const snapshot = await source.openSnapshot();
     for (let boot = 0; ; boot++) {
@@ -207,7 +207,7 @@ describe("a store on a simulated disk", () => {
 
   it("on a full disk, the store keeps answering reads, and writes all pending changes once there is space", async () => {
     const store = await machine.openStore();
-    const model = openMemoryStore();
+    const model = new MemoryStore();
     const entries = sampleRows();
     appendRange(entries, 0, 20, [store, model]);
     await store.flush();

@@ -19,7 +19,7 @@ import { answerReads } from "../../protocol/reads/answer-reads.ts";
 import { ListQueue } from "../../protocol/reads/list-queue.ts";
 import type { Freshness, Query } from "../../protocol/reads/read-request.ts";
 import type { ReadReply } from "../../protocol/service.ts";
-import { openMemoryStore } from "../../storage/store/memory-store.ts";
+import { MemoryStore } from "../../storage/store/memory-store.ts";
 import type { OrdersPage } from "../../storage/store/port.ts";
 import { AppliedProgress } from "./applied-progress.ts";
 import { DrySales } from "./dry-sales.ts";
@@ -39,7 +39,7 @@ function largeName(n: number): string {
 /** A market of many items with long names, and orders with the maximum number of lines. */
 function largeMarket(): ReplicaReadContext {
   const market = emptyMarket();
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   let index = 0;
   const run = (...commands: Command[]): void => {
     const { rows } = apply(market, { at: 0, commands }, noStoredRows);
@@ -189,11 +189,11 @@ test("a replica that has no market yet refuses every read as unavailable", async
   const market = emptyMarket();
   const host = {
     market,
-    store: openMemoryStore(),
+    store: new MemoryStore(),
     applied,
     readPoint: () => Promise.resolve(),
     lists: listQueue,
-    drySales: new DrySales(market, openMemoryStore()),
+    drySales: new DrySales(market, new MemoryStore()),
   };
   const queries: readonly Query[] = [
     { kind: "item", item: "FishCo" },

@@ -24,7 +24,7 @@ import { isBootstrapped, marketState } from "../../market/state/market.ts";
 import { serviceFrames } from "../../protocol/service.ts";
 import { MemoryLogGroup } from "../../replication/log/memory-log.test-support.ts";
 import type { CopiedState } from "../../storage/state-copy/copy-state.ts";
-import { openMemoryStore } from "../../storage/store/memory-store.ts";
+import { MemoryStore } from "../../storage/store/memory-store.ts";
 import { CatalogLink } from "./catalog-link.ts";
 import { ControlledLog } from "./controlled-log.test-support.ts";
 import { FakeConnection } from "./fake-connection.test-support.ts";
@@ -58,7 +58,7 @@ function createReplicaGroup(t: TestContext, definition: MarketDefinition = goods
     { behind, copying = false, copyState, shipper, traceHost }: StartOptions = {},
   ) => {
     const log = new ControlledLog(logs.join(id), behind);
-    const store = openMemoryStore();
+    const store = new MemoryStore();
     const { promise: failed, reject } = Promise.withResolvers<never>();
     failed.catch(() => {});
     const replica = new Replica({

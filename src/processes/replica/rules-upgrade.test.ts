@@ -12,7 +12,7 @@ import { serviceFrames } from "../../protocol/service.ts";
 import { MemoryLogGroup } from "../../replication/log/memory-log.test-support.ts";
 import { copierHello, openSource, sampleStoreWith } from "../../storage/state-copy/copy.test-support.ts";
 import { queryLowestRulesVersion } from "../../storage/state-copy/copy-client.ts";
-import { openMemoryStore } from "../../storage/store/memory-store.ts";
+import { MemoryStore } from "../../storage/store/memory-store.ts";
 import { CatalogLink } from "./catalog-link.ts";
 import { FakeConnection } from "./fake-connection.test-support.ts";
 import { FrontendLink } from "./frontend-link.ts";
@@ -131,7 +131,7 @@ function createGroup(t: TestContext, rules: number, definition = goods) {
     const market = emptyMarket();
     const replica = new Replica({
       log: logs.join(id),
-      store: openMemoryStore(),
+      store: new MemoryStore(),
       market,
       applied: logIndex(0),
       copying: false,

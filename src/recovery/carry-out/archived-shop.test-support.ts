@@ -22,7 +22,7 @@ import { appendEntry, type ReplayedMarket } from "../../storage/archive/reading/
 import { sampleOrigin as firstOrigin } from "../../storage/backup/backup.test-support.ts";
 import { BackupWriter } from "../../storage/backup/backup-writer.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
-import { openMemoryStore } from "../../storage/store/memory-store.ts";
+import { MemoryStore } from "../../storage/store/memory-store.ts";
 import { snapshotState } from "../../storage/store/snapshot-state.ts";
 import { RestoreProgressReporter } from "../sources/restore-progress.ts";
 import { openSource } from "./restore-source.ts";
@@ -53,7 +53,7 @@ export class ArchivedShop {
     t.after(() => rmSync(root, { recursive: true }));
     const state = {
       market: emptyMarket(),
-      store: openMemoryStore(),
+      store: new MemoryStore(),
       last: { index: logIndex(0), term: term(1) },
       atMs: 0,
     };
@@ -120,7 +120,7 @@ export class ArchivedShop {
       { data, until, undo, hasWholeLog },
       { print: say, say, progress },
     );
-    const store = openMemoryStore();
+    const store = new MemoryStore();
     const { state, base, restoration } = await source.fill(store);
     const origin = { ...source.origin, cluster, restorations: [...source.origin.restorations, restoration] };
     const shop = new ArchivedShop(this.#t, this.#root, origin, {

@@ -18,7 +18,7 @@ import { writeAcceptedLoss } from "../../storage/archive/shipping/accepted.ts";
 import { acknowledgeWarnings } from "../../storage/archive/shipping/local-notes.ts";
 import { ForkingShop } from "../../storage/archive/timelines/forking-shop.test-support.ts";
 import { markOf } from "../../storage/archive/timelines/marks.ts";
-import { openMemoryStore } from "../../storage/store/memory-store.ts";
+import { MemoryStore } from "../../storage/store/memory-store.ts";
 import { loadEarlierState } from "../sources/earlier-state.ts";
 import { RestoreProgressReporter } from "../sources/restore-progress.ts";
 import { restoreInto } from "./restore-market.ts";
@@ -64,7 +64,7 @@ async function setUp(t: TestContext) {
     );
   const restoredOrders = async (path: string): Promise<number> => {
     const source = await openSource(path, { data: location, until: undefined }, output);
-    return (await source.fill(openMemoryStore())).state.counters.nextOrder;
+    return (await source.fill(new MemoryStore())).state.counters.nextOrder;
   };
   const shop = await (await create("a").start()).sell(2).archive();
   return { location, storage, output, shop, create, objections, missing, restoredOrders };
@@ -125,7 +125,7 @@ test("a database is rebuilt only from entries that its log shares with the archi
     return loadEarlierState(
       location,
       { data: "data", origin, readLog, neededThrough },
-      openMemoryStore(),
+      new MemoryStore(),
       output,
     );
   };
@@ -182,7 +182,7 @@ test("a restore warns of the order numbers in a forked folder, until its histori
     const said: string[] = [];
     const recorded = { ...output, say: (line: string) => said.push(line) };
     const path = join(location, restored.origin.cluster);
-    await (await openSource(path, { data: location, until: undefined }, recorded)).fill(openMemoryStore());
+    await (await openSource(path, { data: location, until: undefined }, recorded)).fill(new MemoryStore());
     return said.filter((line) => line.includes("so the restore does not read it")).length;
   };
   assert.equal(await countWarnings(), 2);
@@ -200,7 +200,7 @@ test("a restore warns of another timeline whose end is damaged", async (t) => {
   const said: string[] = [];
   const recorded = { ...output, say: (line: string) => said.push(line) };
   const path = join(location, shop.origin.cluster, markOfShop(shop));
-  await (await openSource(path, { data: location, until: undefined }, recorded)).fill(openMemoryStore());
+  await (await openSource(path, { data: location, until: undefined }, recorded)).fill(new MemoryStore());
   assert.match(`${said}`, /its last orders, shipments and refunds are unknown/);
 });
 

@@ -12,7 +12,7 @@ import { logIndex, orderNumber, position, term } from "../../lib/units.ts";
 import { erasedReference } from "../../market/changes/shown-order.ts";
 import type { OrderEvent } from "../../market/tables/order-events.ts";
 import { appendEntry, type ReplayedMarket } from "../../storage/archive/reading/replay.ts";
-import { openMemoryStore } from "../../storage/store/memory-store.ts";
+import { MemoryStore } from "../../storage/store/memory-store.ts";
 import { planChanges } from "../plan/planned-changes.ts";
 import { applyAllOrFail } from "./apply-to-restored.ts";
 import { carryOverChanges, summarizeCarryOver } from "./carry-changes.ts";
@@ -46,7 +46,7 @@ async function marketAfter(drawn: readonly Command[]): Promise<ReplayedMarket> {
     ...[purchase, purchase, purchase, ...drawn],
   ];
   const last = { index: logIndex(0), term: term(1) };
-  const replayed = { market: emptyMarket(), store: openMemoryStore(), last, atMs: at };
+  const replayed = { market: emptyMarket(), store: new MemoryStore(), last, atMs: at };
   for (const [i, command] of all.entries())
     await appendEntry(replayed, {
       at: at + i,

@@ -22,7 +22,7 @@ import { backUp, sampleOrigin } from "../backup/backup.test-support.ts";
 import type { BackupOutput } from "../backup/backup-writer.ts";
 import type { BackupContents } from "../backup/metadata.ts";
 import { openSource } from "../state-copy/copy.test-support.ts";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import { sampleDefinition, sampleKey } from "../store/sample-entries.test-support.ts";
 import { listArchiveInventory } from "./maintenance/inventory.ts";
 import { maintainArchive } from "./maintenance/maintain-archive.ts";
@@ -47,7 +47,7 @@ export class SimulatedMarket {
   readonly #storageForReplica: (replica: number) => MarketObjects;
   readonly #market = emptyMarket();
   readonly #rows = new StoredRowCache(schema);
-  readonly #store = openMemoryStore();
+  readonly #store = new MemoryStore();
   readonly #entries: LogEntry[] = [];
   readonly #orderTimes: number[] = [];
   /**
@@ -209,6 +209,6 @@ export async function countRestoredOrders(objects: MarketObjects): Promise<numbe
   const archive = { objects, inventory: await listArchiveInventory(objects) };
   const copy = await findIntactCopy(archive, Number.POSITIVE_INFINITY, () => {});
   if (copy === undefined) return -1;
-  const { market, problem } = await replayArchive(archive, copy, Number.POSITIVE_INFINITY, openMemoryStore());
+  const { market, problem } = await replayArchive(archive, copy, Number.POSITIVE_INFINITY, new MemoryStore());
   return problem === undefined ? market.nextOrder : -1;
 }

@@ -17,7 +17,7 @@ import {
   sortedState,
   withAlteredSnapshots,
 } from "../state-copy/copy.test-support.ts";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import type { Snapshot, Store } from "../store/port.ts";
 import { encodeRange } from "../store/row-ranges.ts";
 import { snapshotState } from "../store/snapshot-state.ts";
@@ -30,7 +30,7 @@ const sampleRestoration = { backupPosition: 0, backupOrders: 0, resumedAfter: 5_
 async function restoreIntoNewStore(t: TestContext, bytes: Uint8Array): Promise<Store> {
   const backup = await writeTempBackup(t, bytes);
   const checked = await backup.check();
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   const file = await open(backup.path);
   try {
     await fillStore(file, checked, sampleRestoration, store);

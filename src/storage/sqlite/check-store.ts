@@ -3,7 +3,7 @@ import type { Digest } from "../store/port.ts";
 import { damageFoundEarlier, storeFile } from "./file/damage.ts";
 import { isOlderFile, openFromOtherProcess } from "./file/database.ts";
 import { lockDirectory } from "./file/directory-lock.ts";
-import { toReadFailure } from "./file/file-failure.ts";
+import { withReadFailures } from "./file/file-failure.ts";
 import { loadState } from "./load-state.ts";
 import { openSqliteStore, type SqliteStoreOptions } from "./open-sqlite-store.ts";
 import { scrub } from "./scrub.ts";
@@ -24,14 +24,10 @@ export async function checkStore(options: CheckOptions, scrubs: boolean): Promis
 }
 
 function checkOlderFile({ dir, identity }: CheckOptions, scrubs: boolean): Digest | undefined {
-  const lock = lockDirectory(dir);
-  try {
+  using _lock = lockDirectory(dir);
+  return withReadFailures(storeFile(dir), () => {
     using database = openFromOtherProcess(storeFile(dir), identity);
     transactional(database, loadState)(database);
     return scrubs ? scrub(database) : undefined;
-  } catch (error) {
-    throw toReadFailure(storeFile(dir), error, true);
-  } finally {
-    lock.release();
-  }
+  });
 }

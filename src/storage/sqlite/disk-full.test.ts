@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import { assertSameOrders, assertSameState } from "../store/conformance.test-support.ts";
 import { copyWholeSnapshot } from "../store/copying.test-support.ts";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import type { Store } from "../store/port.ts";
 import { appendEntryRange, sampleRows } from "../store/sample-entries.test-support.ts";
 import type { SqliteStoreOptions } from "./open-sqlite-store.ts";
@@ -51,7 +51,7 @@ describe("the SQLite store on a full disk", () => {
 
   it("the store reports a full disk, still answers reads, and writes its buffered rows once space is freed", async () => {
     const store = await scratch.open(disk.options);
-    const model = openMemoryStore();
+    const model = new MemoryStore();
     const entries = sampleRows();
     appendEntryRange(entries, 0, 20, [store, model]);
     await store.flush();
@@ -76,7 +76,7 @@ describe("the SQLite store on a full disk", () => {
 
   it("on a full disk, the store stops accepting entries when its write buffer is full, and resumes once space is freed", async () => {
     const store = await scratch.open(disk.options);
-    const model = openMemoryStore();
+    const model = new MemoryStore();
     const entries = sampleRows();
     appendEntryRange(entries, 0, 1, [store, model]);
     await store.flush();
@@ -127,7 +127,7 @@ describe("the SQLite store on a full disk", () => {
   });
 
   it("a state copy that was paused by a full disk continues when space is freed", async () => {
-    const source = openMemoryStore();
+    const source = new MemoryStore();
     appendEntryRange(sampleRows(), 0, 300, [source]);
     const snapshot = await source.openSnapshot();
     const store = await scratch.open(disk.options);

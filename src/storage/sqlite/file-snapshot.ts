@@ -9,8 +9,8 @@ import type { MarketState } from "../../market/state/state.ts";
 import type { Snapshot } from "../store/port.ts";
 import { snapshotState, statePartBytes } from "../store/snapshot-state.ts";
 import { storeFile } from "./file/damage.ts";
-import { openFromOtherProcess, type ReplicaIdentity } from "./file/database.ts";
-import { toReadFailure } from "./file/file-failure.ts";
+import { openFromOtherProcess, type ReplicaIdentity, setUpOrClose } from "./file/database.ts";
+import { withReadFailures } from "./file/file-failure.ts";
 import { prepareQueries } from "./queries.ts";
 
 export type FileSnapshot = Omit<Snapshot, "stateParts"> & { readonly state: MarketState };
@@ -22,15 +22,9 @@ export type FileSnapshot = Omit<Snapshot, "stateParts"> & { readonly state: Mark
 export function openFileSnapshot(dir: string, identity: ReplicaIdentity): FileSnapshot {
   const file = storeFile(dir);
   if (!existsSync(file)) throw new OperatingFailure("unavailable", `${file} does not exist`);
-  const reading = <T>(read: () => T): T => {
-    try {
-      return read();
-    } catch (error) {
-      throw toReadFailure(file, error, true);
-    }
-  };
-  const database = reading(() => openFromOtherProcess(file, identity));
-  try {
+  const reading = <T>(read: () => T): T => withReadFailures(file, read);
+  const opened = reading(() => openFromOtherProcess(file, identity));
+  return setUpOrClose(opened, (database) => {
     const queries = reading(() => prepareQueries(database));
     const { partCount, ...entry } = reading(() => queries.openSnapshot(statePartBytes));
     const stateParts = Array.from({ length: partCount }, queries.snapshotPart);
@@ -40,8 +34,5 @@ export function openFileSnapshot(dir: string, identity: ReplicaIdentity): FileSn
       rows: async (table, cursor, maxBytes) => reading(() => queries.snapshotRows(table, cursor, maxBytes)),
       close: async () => database[Symbol.dispose](),
     };
-  } catch (error) {
-    database.close();
-    throw error;
-  }
+  });
 }

@@ -7,7 +7,7 @@ import type { RowChanges } from "../../market/state/state.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { itemsTable } from "../../market/tables/rows.ts";
 import { copyWholeSnapshot } from "../store/copying.test-support.ts";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import { sampleRows } from "../store/sample-entries.test-support.ts";
 import { snapshotState } from "../store/snapshot-state.ts";
 import { Scratch } from "./scratch.test-support.ts";
@@ -50,7 +50,7 @@ describe("a store with very many items", () => {
   afterEach(() => scratch.end());
 
   it("a store with 60,000 items can be copied, reopened and verified within its threads' memory limits", async () => {
-    const source = openMemoryStore();
+    const source = new MemoryStore();
     source.append(logIndex(1), term(1), bootstrapRows());
     const copied = await scratch.open();
     await copyWholeSnapshot(await source.openSnapshot(), await copied.beginCopy());

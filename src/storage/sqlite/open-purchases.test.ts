@@ -13,7 +13,7 @@ import { currentReference } from "../../market/money/order-payment.ts";
 import { hasMoneyChanges } from "../../market/money/purchase.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { findAllOrders } from "../store/all-pages.test-support.ts";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import { memoryDatabase } from "./databases.test-support.ts";
 import { drawnShop } from "./drawn-shop.test-support.ts";
 import { reviewPurchasesAhead } from "./list-reader.ts";
@@ -62,7 +62,7 @@ function scan(orders: readonly OrderState[]) {
 test("after each few changes, the store finds the purchases that a scan finds to need staff, and no others", async (t) => {
   let [droppedCount, wokenCount, sharingCount] = [0, 0, 0];
   for (let seed = testSeed; seed < testSeed + byDepth(2, 60); seed++) {
-    const [shop, model, database] = [drawnShop(seed), openMemoryStore(), createMemoryDatabase()];
+    const [shop, model, database] = [drawnShop(seed), new MemoryStore(), createMemoryDatabase()];
     t.after(() => database.close());
     const write = entriesWriter(database);
     let [read, dropped] = [openOrdersReader(database), [] as readonly number[]];
@@ -96,7 +96,7 @@ test("after each few changes, the store finds the purchases that a scan finds to
 });
 
 test("the cancelled orders and those with a debt equal a scan", async (t) => {
-  const [shop, model, database] = [drawnShop(testSeed), openMemoryStore(), createMemoryDatabase()];
+  const [shop, model, database] = [drawnShop(testSeed), new MemoryStore(), createMemoryDatabase()];
   // Chance rarely reverses a return's refund, which leaves a debt.
   const entries = Array.from({ length: 4 }, () => {
     const { orders } = shop.send({ kind: "place", side: "buy", shape: "single", lines: [named("Cup", 2)] });

@@ -18,6 +18,7 @@ import {
 } from "./file/damage.ts";
 import type { ReplicaIdentity } from "./file/database.ts";
 import { type DirectoryLock, lockDirectory } from "./file/directory-lock.ts";
+import { unreadableRowsFailure } from "./file/unreadable-rows.ts";
 import { SqliteStore, type SqliteStoreOptions as StoreOptions } from "./sqlite-store.ts";
 import { type ReadThread, startReaderThread, startWriterThread } from "./store-thread.ts";
 import { verifyLoadedRows } from "./verify-loaded-rows.ts";
@@ -75,7 +76,8 @@ export async function openSqliteStore(options: SqliteStoreOptions): Promise<Open
   const lock = lockDirectory(dir);
   try {
     const left = damageFoundEarlier(dir);
-    const opened = left === undefined ? await openUnlessDamaged(options, lock) : new StoreDamage(left);
+    const opened =
+      left === undefined ? await openAndLoadDatabase(options, lock).catch(keepDamage) : new StoreDamage(left);
     if (!(opened instanceof StoreDamage)) return { ...opened, setAside: readRefillNote(dir) };
     if (create) throw opened;
     if (options.canRefill !== undefined && !(await options.canRefill())) {
@@ -90,16 +92,9 @@ export async function openSqliteStore(options: SqliteStoreOptions): Promise<Open
   }
 }
 
-async function openUnlessDamaged(
-  options: SqliteStoreOptions,
-  lock: DirectoryLock,
-): Promise<LoadedStore | StoreDamage> {
-  try {
-    return await openAndLoadDatabase(options, lock);
-  } catch (error) {
-    if (error instanceof StoreDamage) return error;
-    throw error;
-  }
+function keepDamage(error: unknown): StoreDamage {
+  if (error instanceof StoreDamage) return error;
+  throw error;
 }
 
 async function openAndLoadDatabase(options: SqliteStoreOptions, lock: DirectoryLock): Promise<LoadedStore> {
@@ -158,6 +153,6 @@ async function loadMarketWithItems(
     return restoreMarket({ ...state, ...Object.fromEntries(tables), items });
   } catch (error) {
     if (error instanceof OperatingFailure) throw error;
-    throw new StoreDamage(`${file} is damaged: its rows cannot be read (${String(error)})`, error);
+    throw unreadableRowsFailure(file, error);
   }
 }

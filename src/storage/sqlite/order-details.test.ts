@@ -10,7 +10,7 @@ import { noStoredRows } from "../../market/state/stored-rows.ts";
 import { beginTransaction, endTransaction, recordEvent } from "../../market/state/transaction.ts";
 import { integritySince } from "../../market/versions.ts";
 import { findAllChanges, findAllOrders } from "../store/all-pages.test-support.ts";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import { Scratch } from "./scratch.test-support.ts";
 
 const scratch = new Scratch();
@@ -18,7 +18,7 @@ beforeEach(() => scratch.begin());
 afterEach(() => scratch.end());
 
 test("the SQLite and memory stores both return an order's adjustments, metadata, returns and refunds, before and after a flush", async () => {
-  const [store, model] = [await scratch.open(), openMemoryStore()];
+  const [store, model] = [await scratch.open(), new MemoryStore()];
   const shop = new Shop();
   const { market } = shop;
   let index = 0;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import { findAllOrders } from "../store/all-pages.test-support.ts";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import { appendEntryRange, sampleRows } from "../store/sample-entries.test-support.ts";
 import { openForReading } from "./file/database.ts";
 import { prepareOrderQueries } from "./order-queries.ts";
@@ -13,7 +13,7 @@ describe("reading a page of orders that exceeds its time limit", () => {
   afterEach(() => scratch.end());
 
   it("a page of orders ends early at its time limit, and following the pages still finds each order exactly once", async () => {
-    const [store, model] = [await scratch.open(), openMemoryStore()];
+    const [store, model] = [await scratch.open(), new MemoryStore()];
     appendEntryRange(sampleRows(), 0, 300, [store, model]);
     await store.flush();
     const database = openForReading(scratch.file);

@@ -21,9 +21,9 @@ import { openPurchaseFinder } from "./open-purchases.ts";
 import { usedItemFinder } from "./search/change-index.ts";
 import { searchFinder } from "./search/search-finder.ts";
 import { type OrderStateColumns, orderStateFromColumns } from "./tables/columns.ts";
+import { decodeOrder, type UndecodedOrder } from "./tables/journal-rows.ts";
 import { orderChangesSelector } from "./tables/order-changes.ts";
 import { prepare, transactional } from "./tables/statements.ts";
-import { decodeOrder, type UndecodedOrder } from "./tables/undecoded-order.ts";
 
 /**
  * Selects orders together with the market's next unused item id, which is used to check that the orders' items exist.

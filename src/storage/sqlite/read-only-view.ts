@@ -23,14 +23,14 @@ import { type SkippedRange, skippedOrdersTable } from "../../market/tables/skipp
 import { prepareChangeQuery } from "./change-queries.ts";
 import { storeFile } from "./file/damage.ts";
 import { openFromOtherProcess, setUpOrClose } from "./file/database.ts";
-import { toReadFailure } from "./file/file-failure.ts";
+import { withReadFailures } from "./file/file-failure.ts";
 import { prepareOrderQueries } from "./order-queries.ts";
 import { readTable } from "./tables/described-tables.ts";
 import { readJournalRow } from "./tables/journal-rows.ts";
 import { prepareArrays, selectValue, transactional } from "./tables/statements.ts";
 import { allOrderStates, countersFromColumns, readState, readUnfinishedCopyHash } from "./tables/tables.ts";
 
-export interface ReadOnlyView {
+export interface ReadOnlyView extends Disposable {
   /** The last log entry that the state includes. It and all entries before it are committed. */
   readonly index: LogIndex;
   readonly term: Term;
@@ -77,15 +77,13 @@ export type PlacedOrder = Pick<OrderState["order"], "number" | "position" | "at"
 export function openReadOnlyView(dir: string): ReadOnlyView | undefined {
   const file = storeFile(dir);
   if (!existsSync(file)) return undefined;
-  try {
-    return setUpOrClose(openFromOtherProcess(file), (database) => {
+  return withReadFailures(file, () =>
+    setUpOrClose(openFromOtherProcess(file), (database) => {
       const view = transactional(database, readView)(database);
       if (view === undefined) database.close();
       return view;
-    });
-  } catch (error) {
-    throw toReadFailure(file, error, true);
-  }
+    }),
+  );
 }
 
 function readView(database: DatabaseSync): ReadOnlyView | undefined {
@@ -107,6 +105,7 @@ function readView(database: DatabaseSync): ReadOnlyView | undefined {
   };
   // Prepared only once, because no statement is freed until the caller yields to the event loop.
   let readChanges: ReturnType<typeof prepareChangeQuery> | undefined;
+  const close = (): void => database[Symbol.dispose]();
   return {
     index: logIndex(state.log_index),
     term: term(state.log_term),
@@ -127,7 +126,8 @@ function readView(database: DatabaseSync): ReadOnlyView | undefined {
       readChanges ??= prepareChangeQuery(database, prepareOrderQueries(database).byNumber);
       return readChanges(filter);
     },
-    close: () => database[Symbol.dispose](),
+    close,
+    [Symbol.dispose]: close,
   };
 }
 

@@ -20,7 +20,7 @@ import {
   openFromOtherProcess,
 } from "./file/database.ts";
 import { tryLockDirectory } from "./file/directory-lock.ts";
-import { isDiskFull, lacksSpace, toReadFailure } from "./file/file-failure.ts";
+import { isDiskFull, lacksSpace, withReadFailures } from "./file/file-failure.ts";
 import { hasResultCode } from "./tables/sqlite-error.ts";
 import { selectValue } from "./tables/statements.ts";
 
@@ -54,8 +54,7 @@ export function rebuildOlderFile(options: RebuildOptions, report: Report): void 
   using cleanup = new DisposableStack();
   if (rebuildLock !== undefined) {
     const waiting = () => report("waits for another replica to rebuild its database");
-    const lock = orRefuse(file, () => waitFor(() => tryLockDirectory(rebuildLock), waiting));
-    cleanup.defer(lock.release);
+    cleanup.use(orRefuse(file, () => waitFor(() => tryLockDirectory(rebuildLock), waiting)));
   }
   cleanup.defer(() => removeDatabase(newFile));
   const startedMs = performance.now();
@@ -110,15 +109,8 @@ function usedBytes(database: DatabaseSync): number {
 /** When this returns, the new file is complete, synced and closed. */
 function buildNewFile(options: RebuildOptions, newFile: string, report: Report): void {
   const { file, identity, create } = options;
-  const asAtStart = <Result>(read: () => Result): Result => {
-    try {
-      return read();
-    } catch (error) {
-      throw toReadFailure(file, error, true);
-    }
-  };
-  using old = asAtStart(() => openFromOtherProcess(file, identity, create));
-  const state = asAtStart(() => readOlderState(old));
+  using old = withReadFailures(file, () => openFromOtherProcess(file, identity, create));
+  const state = withReadFailures(file, () => readOlderState(old));
   const oldBytes = usedBytes(old);
   requireSpace(file, oldBytes);
   orRefuse(file, () => {

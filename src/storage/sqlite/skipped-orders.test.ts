@@ -7,7 +7,7 @@ import { goods, idempotencyKeyId, named, order, Shop } from "../../app/fixture.t
 import { type Command, latestRules } from "../../app/schema.ts";
 import { itemId, logIndex, orderNumber, position, term } from "../../lib/units.ts";
 import { findAllChanges, findAllOrders } from "../store/all-pages.test-support.ts";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import type { Store } from "../store/port.ts";
 import { snapshotState } from "../store/snapshot-state.ts";
 import { openSqliteStore } from "./open-sqlite-store.ts";
@@ -36,7 +36,7 @@ test("a gap in the order numbers does not disturb look-ups, lists, reports or co
   const found: Command = { kind: "found", rules: latestRules, definition: goods };
   const { rows } = new Shop().run([found, skip(5), buy(1), buy(2), skip(9), skip(1e8), buy(3), skip(2e8)]);
   const at = rows.orders[0]?.at ?? assert.fail();
-  const [source, model] = [await open("source"), openMemoryStore()];
+  const [source, model] = [await open("source"), new MemoryStore()];
   for (const store of [source, model]) store.append(logIndex(1), term(1), rows);
 
   const check = async (store: Store): Promise<void> => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import { afterEach, beforeEach, describe, it } from "node:test";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import { appendEntryRange, sampleRows } from "../store/sample-entries.test-support.ts";
 import { snapshotState } from "../store/snapshot-state.ts";
 import { executeSql, openDatabase } from "./databases.test-support.ts";
@@ -59,7 +59,7 @@ describe("snapshots of the SQLite store", () => {
 
   it("an open snapshot holds no transaction between reads, so SQLite's write-ahead log stays small", async () => {
     const store = await scratch.open({ checkpointPages: 20 });
-    const [entries, model] = [sampleRows(), openMemoryStore()];
+    const [entries, model] = [sampleRows(), new MemoryStore()];
     appendEntryRange(entries, 0, 100, [store, model]);
     const [snapshot, expected] = [await store.openSnapshot(), await model.openSnapshot()];
     const first = await snapshot.rows("orders", 0, 100);

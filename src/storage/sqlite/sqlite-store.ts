@@ -54,7 +54,7 @@ import { ScrubThreads } from "./scrub-threads.ts";
 import { SnapshotPool } from "./snapshots.ts";
 import { type ReadThread, startReaderThread, type WriteThread } from "./store-thread.ts";
 import { putHash } from "./tables/columns.ts";
-import { decodeOrder, type UndecodedOrder } from "./tables/undecoded-order.ts";
+import { decodeOrder, type UndecodedOrder } from "./tables/journal-rows.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 import type { CopyStep, WriterCalls } from "./writer-worker.ts";
 

@@ -18,7 +18,7 @@ import {
 } from "../store/conformance.test-support.ts";
 import { copyWholeSnapshot, describeCopying } from "../store/copying.test-support.ts";
 import { describeErasing } from "../store/erasing.test-support.ts";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import {
   appendEntryRange,
   sampleDefinition,
@@ -145,7 +145,7 @@ describe("the SQLite store's file", () => {
     "another SQLite connection can query the orders with plain SQL while the store is open",
     async () => {
       const store = await scratch.open();
-      const model = openMemoryStore();
+      const model = new MemoryStore();
       const entries = sampleEntries({ seed: 2, ordersPerEntry: 8 });
       for (let index = 1; index <= 100; index++) {
         const rows = entries.next().value;
@@ -177,7 +177,7 @@ describe("the SQLite store's file", () => {
     "concurrent order searches in a large write buffer yield to the event loop, and still find every matching order",
     async () => {
       const store = await scratch.open();
-      const model = openMemoryStore();
+      const model = new MemoryStore();
       appendEntryRange(sampleRows(), 0, 1_000, [store, model]);
       let turns = 0;
       const counting = setInterval(() => turns++, 0);
@@ -266,7 +266,7 @@ describe("the SQLite store's file", () => {
       const store = await scratch.open();
       const { index, state } = await store.load();
       assert.ok(index >= reported, `${index} is loaded, ${reported} had been flushed`);
-      const model = openMemoryStore();
+      const model = new MemoryStore();
       const entries = sampleEntries({ seed: 3, ordersPerEntry: 3 });
       for (let at = 1; at <= index; at++) model.append(logIndex(at), term(1), entries.next().value);
       assert.deepEqual(sortedState(state), sortedState((await model.load()).state));
@@ -284,7 +284,7 @@ describe("a copy into the SQLite store", () => {
   afterEach(() => Promise.all([scratch, crashed].map((each) => each.end())));
 
   it("after a crash while copying another replica's state, the store resumes the copy from the last complete batch of rows", async () => {
-    const source = openMemoryStore();
+    const source = new MemoryStore();
     appendEntryRange(sampleRows(), 0, 400, [source]);
     const snapshot = await source.openSnapshot();
     const copy = await (await scratch.open()).beginCopy();

@@ -9,7 +9,7 @@ import { marketState, replaceMarketState } from "../../market/state/market.ts";
 import { hashOfRows } from "../../market/state/state-checks.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import { copyWholeSnapshot } from "../store/copying.test-support.ts";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import { appendEntryRange, sampleRows } from "../store/sample-entries.test-support.ts";
 import { executeSql } from "./databases.test-support.ts";
 import { loadState } from "./load-state.ts";
@@ -106,7 +106,7 @@ longTest("a start quarantines a database whose stock was altered", async (t) => 
 });
 
 longTest("a database opens unverified during an interrupted copy, and verified after it", async (t) => {
-  const [scratch, source] = [openScratch(t), openMemoryStore()];
+  const [scratch, source] = [openScratch(t), new MemoryStore()];
   appendEntryRange(sampleRows(), 0, 40, [source]);
   const snapshot = await source.openSnapshot();
   await createFilledDatabase(scratch, 20);

@@ -10,6 +10,7 @@ import { customerErased } from "../../market/changes/erased-rows.ts";
 import { orderEventsIn } from "../../market/changes/event-changes.ts";
 import { returnsIn } from "../../market/changes/order-changes.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
+import type { OrderLine } from "../../market/tables/order-line.ts";
 import { orderRow } from "../../market/tables/rows.ts";
 import type { AppendOnlyRows, AppendOnlyTable } from "../store/row-ranges.ts";
 import { customerEraser } from "./erase.ts";
@@ -31,7 +32,6 @@ import {
   storedRowsOf,
 } from "./tables/entry-group.ts";
 import { decodeJournalRow } from "./tables/journal-rows.ts";
-import { linesToJson } from "./tables/order-lines-json.ts";
 import { type EncodedRecord, encodeBriefly, recordWriter, storedKeyOf } from "./tables/record-blocks.ts";
 import { transactional } from "./tables/statements.ts";
 
@@ -112,6 +112,11 @@ export function groupWriter(
   );
 }
 
+/** The fields of a line that the column `orders.lines` stores, in their order. */
+function storedLine({ id, name, quantity, priceMinor, from, uses, sku }: OrderLine) {
+  return { id, name, quantity, priceMinor, from, uses, sku };
+}
+
 /** What the tables of blocks have in addition, to spare the encoding. */
 interface RecordAdders {
   readonly journal: { addRecord(record: EncodedRecord, row: JournalRow): void };
@@ -175,7 +180,7 @@ export function appendOnlyWriters(
         const { number, position, totalMinor, reference = null, customer = null, at } = order;
         const isSale = order.side === "sell" ? 1 : null;
         const hasLines = order.shape === "lines" ? 1 : null;
-        const lines = linesToJson(order.lines);
+        const lines = JSON.stringify(order.lines.map(storedLine));
         const details = order.details === undefined ? null : JSON.stringify(order.details);
         orders.add([number, position, isSale, hasLines, lines, totalMinor, reference, customer, at, details]);
         indexes.orders.add(order);

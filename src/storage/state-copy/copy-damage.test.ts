@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { OrderRow } from "../../market/tables/rows.ts";
 import { orderRow } from "../../market/tables/rows.ts";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import type { Snapshot } from "../store/port.ts";
 import { encodeRange } from "../store/row-ranges.ts";
 import {
@@ -43,7 +43,7 @@ for (const [what, change] of Object.entries(orderDamages)) {
       withAlteredSnapshots(model, (frozen) => withAlteredOrders(frozen, change)),
     );
     const good = await openSource(t, 3, model);
-    const store = openMemoryStore();
+    const store = new MemoryStore();
     const options = copyOptions(store, [damaged, good]);
     await copyState(options);
     await assertSameStore(store, model);
@@ -64,7 +64,7 @@ test("copied rows that do not match the state's hash are not installed, and are 
     withAlteredSnapshots(model, (frozen) => withAlteredOrders(frozen, withShiftedTimes)),
   );
   const good = await openSource(t, 3, model);
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   const options = copyOptions(store, [damaged, good]);
   await copyState(options);
   await assertSameStore(store, model);
@@ -76,7 +76,7 @@ test("a state copy fails with a wrong-data error if every source replica sends r
   const model = sampleStoreWith(50);
   const damaged = withAlteredSnapshots(model, (frozen) => withAlteredOrders(frozen, withShiftedTimes));
   const sources = [await openSource(t, 2, damaged), await openSource(t, 3, damaged)];
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   await assert.rejects(
     copyState(copyOptions(store, sources)),
     (error) => error instanceof OperatingFailure && error.code === "wrong-data",

@@ -11,7 +11,7 @@ import { readState } from "../../market/state/state-codec.ts";
 import { type CopyRequest, copyRequests } from "../../protocol/copy.ts";
 import { helloFrame } from "../../protocol/hello.ts";
 import { findAllOrders } from "../store/all-pages.test-support.ts";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import {
   copierHello,
   decodeOrders,
@@ -121,7 +121,7 @@ test("a replica refuses to be copied if its store is empty, is behind the reques
   const asked = { kind: "begin", atLeast: logIndex(11) } as const;
   const behind = await openSource(t, 2, sampleStoreWith(10));
   await assert.rejects(connectCopyClient(t, behind).ask(asked, "state"), isUnavailableRefusal);
-  const empty = await openSource(t, 3, openMemoryStore());
+  const empty = await openSource(t, 3, new MemoryStore());
   await assert.rejects(
     connectCopyClient(t, empty).ask({ kind: "begin", atLeast: logIndex(0) }, "state"),
     isUnavailableRefusal,

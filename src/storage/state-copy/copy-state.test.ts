@@ -4,7 +4,7 @@ import { OperatingFailure } from "../../lib/failure.ts";
 import { choosePort } from "../../lib/net/choose-port.test-support.ts";
 import { Listener } from "../../lib/net/listener.ts";
 import { logIndex } from "../../lib/units.ts";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import type { Store } from "../store/port.ts";
 import {
   assertSameStore,
@@ -50,7 +50,7 @@ function openWatchedSource(
 test("copying a replica's state in many small batches produces a store that equals the source", async (t) => {
   const model = sampleStoreWith(entryCount);
   const source = await openSource(t, 2, model);
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   const counted = countingStore(store);
   const options = copyOptions(counted, [source], { atLeast: logIndex(entryCount) });
   const copied = await copyState(options);
@@ -71,8 +71,8 @@ test("copying a replica's state in many small batches produces a store that equa
 
 test("a replica that fell behind keeps its own rows during a state copy, and fetches only the missing ones", async (t) => {
   const feed = new SampleEntries();
-  const model = openMemoryStore();
-  const store = openMemoryStore();
+  const model = new MemoryStore();
+  const store = new MemoryStore();
   feed.append(100, model, store);
   const before = await countOrders(store);
   feed.append(100, model);
@@ -85,15 +85,15 @@ test("a replica that fell behind keeps its own rows during a state copy, and fet
 
 test("when the source replica fails during a state copy, another one continues it, and no order is copied twice", async (t) => {
   const feed = new SampleEntries();
-  const first = openMemoryStore();
-  const second = openMemoryStore();
+  const first = new MemoryStore();
+  const second = new MemoryStore();
   feed.append(entryCount, first, second);
   feed.append(5, second);
   const dying: TestSource = await openWatchedSource(t, 2, first, (ranges) => {
     if (ranges === 10) void dying.close();
   });
   const other = await openSource(t, 3, second);
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   const counted = countingStore(store);
   const options = copyOptions(counted, [dying, other]);
   await copyState(options);
@@ -107,7 +107,7 @@ test("when the source replica fails during a state copy, another one continues i
 
 test("an aborted state copy rejects with the abort reason, and the next copy resumes where it stopped", async (t) => {
   const model = sampleStoreWith(entryCount);
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   const counted = countingStore(store);
   const abort = new AbortController();
   const reason = new Error("the replica stops");
@@ -130,14 +130,14 @@ test("a state copy can be aborted while it keeps retrying an unreachable replica
   const port = await choosePort();
   const abort = new AbortController();
   const gone = { address: { id: 2, name: "order-2", host: "127.0.0.1", port }, close: async () => {} };
-  const copying = copyState(copyOptions(openMemoryStore(), [gone], { signal: abort.signal }));
+  const copying = copyState(copyOptions(new MemoryStore(), [gone], { signal: abort.signal }));
   setImmediate(() => abort.abort(new Error("enough")));
   await assert.rejects(copying, /enough/);
 });
 
 test("a source replica refuses a state copy while it is behind the requested log index, and serves it once it has caught up", async (t) => {
   const feed = new SampleEntries();
-  const model = openMemoryStore();
+  const model = new MemoryStore();
   feed.append(10, model);
   let asked = 0;
   const store = withAlteredSnapshots(model, (frozen) => frozen);
@@ -151,7 +151,7 @@ test("a source replica refuses a state copy while it is behind the requested log
     },
   };
   const source = await openSource(t, 2, slow);
-  const copy = openMemoryStore();
+  const copy = new MemoryStore();
   const options = copyOptions(copy, [source], { atLeast: logIndex(20) });
   const { index } = await copyState(options);
   assert.equal(index, 20);
@@ -161,10 +161,10 @@ test("a source replica refuses a state copy while it is behind the requested log
 
 test("if copying the market's state switches to a source replica that is further behind, the result matches that replica's older state", async (t) => {
   const feed = new SampleEntries();
-  const [old, model] = [openMemoryStore(), openMemoryStore()];
+  const [old, model] = [new MemoryStore(), new MemoryStore()];
   feed.append(100, old, model);
   feed.append(100, model);
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   const counted = countingStore(store);
   const few = await countOrders(old);
   const dying: TestSource = await openWatchedSource(t, 2, model, () => {
@@ -178,10 +178,10 @@ test("if copying the market's state switches to a source replica that is further
 
 test("a copied state is the source's state at the start of the copy, even if the source takes orders meanwhile", async (t) => {
   const feed = new SampleEntries();
-  const [model, busy] = [openMemoryStore(), openMemoryStore()];
+  const [model, busy] = [new MemoryStore(), new MemoryStore()];
   feed.append(100, model, busy);
   const source = await openWatchedSource(t, 2, busy, () => feed.append(5, busy));
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   const { index } = await copyState(copyOptions(store, [source]));
   assert.equal(index, 100);
   assert.ok(busy.flushed > 150, `the source went on to ${busy.flushed}`);
@@ -190,7 +190,7 @@ test("a copied state is the source's state at the start of the copy, even if the
 
 test("a state copy fails with the receiving store's error if that store cannot write the rows", async (t) => {
   const source = await openSource(t, 2, sampleStoreWith(50));
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   const full: CopyStateOptions["store"] = {
     flush: () => store.flush(),
     flushed: store.flushed,
@@ -224,7 +224,7 @@ test("when three replicas copy the state of one source, two are served at once a
     };
   });
   const source = await openSource(t, 2, watched);
-  const stores = [openMemoryStore(), openMemoryStore(), openMemoryStore()];
+  const stores = [new MemoryStore(), new MemoryStore(), new MemoryStore()];
   await Promise.all(stores.map((store) => copyState(copyOptions(store, [source]))));
   assert.equal(most, copySourceLimits.copies);
   for (const store of stores) await assertSameStore(store, model);
@@ -244,7 +244,7 @@ test("a state copy moves on to the next replica if the first does not answer wit
     close: async () => {},
   };
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   const copying = copyState(copyOptions(store, [mute, good]));
   await heard.promise;
   t.mock.timers.tick(5_000);
@@ -263,7 +263,7 @@ test("a state copy waits twice as long for a replica that was too slow to open i
   const [first, second] = [await openSource(t, 2, slow), await openSource(t, 3, slow)];
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
   t.mock.method(performance, "now", Date.now);
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   await copyState(copyOptions(store, [first, second]));
   assert.equal(openings, 2);
   await assertSameStore(store, model);

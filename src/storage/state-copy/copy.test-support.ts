@@ -13,7 +13,7 @@ import type { MarketState, RowChanges } from "../../market/state/state.ts";
 import type { OrderRow } from "../../market/tables/rows.ts";
 import { orderRow } from "../../market/tables/rows.ts";
 import { type Hello, readHello } from "../../protocol/hello.ts";
-import { openMemoryStore } from "../store/memory-store.ts";
+import { MemoryStore } from "../store/memory-store.ts";
 import type { Snapshot, Store } from "../store/port.ts";
 import type { AppendOnlyTable } from "../store/row-ranges.ts";
 import { sampleEntries } from "../store/sample-entries.test-support.ts";
@@ -50,7 +50,7 @@ export class SampleEntries {
 
 /** Creates a memory store that contains this many sample log entries. */
 export function sampleStoreWith(entries: number): Store {
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   new SampleEntries().append(entries, store);
   return store;
 }

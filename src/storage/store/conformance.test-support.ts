@@ -17,7 +17,7 @@ import { buildTableFields } from "../../market/state/state.ts";
 import { KeyedRows } from "../../market/tables/keyed-rows.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import { findAllChanges, findAllOrders } from "./all-pages.test-support.ts";
-import { openMemoryStore } from "./memory-store.ts";
+import { MemoryStore } from "./memory-store.ts";
 import type { OrderFilter, Store } from "./port.ts";
 import { sampleChangeKinds, sampleEntries, sampleKey } from "./sample-entries.test-support.ts";
 
@@ -115,7 +115,7 @@ export function describeStoreConformance(name: string, subject: StoreUnderTest):
   };
   const open = async (): Promise<void> => {
     store = await subject.open();
-    model = openMemoryStore();
+    model = new MemoryStore();
     entries = sampleEntries({ seed: 1, ordersPerEntry: 8 });
     last = logIndex(0);
   };

@@ -16,7 +16,7 @@ import {
   type StoreUnderTest,
   sortedState,
 } from "./conformance.test-support.ts";
-import { openMemoryStore } from "./memory-store.ts";
+import { MemoryStore } from "./memory-store.ts";
 import type { IncomingCopy, Snapshot, Store } from "./port.ts";
 import {
   type AppendOnlyRows,
@@ -98,7 +98,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
 
     beforeEach(async () => {
       store = await subject.open();
-      model = openMemoryStore();
+      model = new MemoryStore();
       entries = sampleEntries({ seed: 4, ordersPerEntry: 8 });
     });
     afterEach(() => subject.close());
@@ -152,7 +152,7 @@ export function describeCopying(name: string, subject: StoreUnderTest): void {
 
     beforeEach(async () => {
       store = await subject.open();
-      source = openMemoryStore();
+      source = new MemoryStore();
       entries = sampleEntries({ seed: 5, ordersPerEntry: 8 });
     });
     afterEach(() => subject.close());

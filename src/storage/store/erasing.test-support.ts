@@ -11,7 +11,7 @@ import {
   type StoreUnderTest,
 } from "./conformance.test-support.ts";
 import { copyNextRange, copyWholeSnapshot } from "./copying.test-support.ts";
-import { openMemoryStore } from "./memory-store.ts";
+import { MemoryStore } from "./memory-store.ts";
 import type { Store } from "./port.ts";
 import { sampleEntries } from "./sample-entries.test-support.ts";
 
@@ -34,7 +34,7 @@ async function assertConsistent(store: Store): Promise<void> {
 export function describeErasing(name: string, subject: StoreUnderTest): void {
   describe(`a ${name} store from which customers are erased`, () => {
     it("a store returns no data of an erased customer, both before and after the erasure is flushed", async () => {
-      const [store, model] = [await subject.open(), openMemoryStore()];
+      const [store, model] = [await subject.open(), new MemoryStore()];
       const entries = sampleEntriesWithErasures();
       let last = appendSampleEntries(entries, logIndex(0), 150, [store, model]);
       await store.flush();
@@ -49,7 +49,7 @@ export function describeErasing(name: string, subject: StoreUnderTest): void {
     });
 
     it("customers erased at the source during a state copy are also erased in the receiving store", async () => {
-      const [target, source] = [await subject.open(), openMemoryStore()];
+      const [target, source] = [await subject.open(), new MemoryStore()];
       const entries = sampleEntriesWithErasures();
       const both = appendSampleEntries(entries, logIndex(0), 60, [target, source]);
       let last = appendSampleEntries(entries, both, 80, [source]);

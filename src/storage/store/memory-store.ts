@@ -74,10 +74,6 @@ import { statePartBytes } from "./snapshot-state.ts";
  */
 const ordersScannedMax = 500;
 
-export function openMemoryStore(): Store {
-  return new MemoryStore();
-}
-
 /** The rows that belong to a state: the orders numbered below `nextOrder`, and other rows up to `position`. */
 type StateExtent = Readonly<Record<"nextOrder" | "position", number>>;
 

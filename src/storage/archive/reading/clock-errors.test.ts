@@ -20,7 +20,7 @@ import {
 import type { LogEntry } from "../../../replication/log/port.ts";
 import { backUp } from "../../backup/backup.test-support.ts";
 import { openSource } from "../../state-copy/copy.test-support.ts";
-import { openMemoryStore } from "../../store/memory-store.ts";
+import { MemoryStore } from "../../store/memory-store.ts";
 import { sampleDefinition, sampleKey } from "../../store/sample-entries.test-support.ts";
 import { listArchiveInventory, restorableSpans } from "../maintenance/inventory.ts";
 import { FullCopyWriter } from "../objects/full-copy.ts";
@@ -34,7 +34,7 @@ const msOf = (second: number): number => startMs + second * 1_000;
 /** Archives one order for each of the `stamps`, in seconds, and returns a function that restores to a second. */
 async function archiveOrders(t: TestContext, stamps: readonly number[], perSegment: number) {
   const objects = new MemoryObjects();
-  const store = openMemoryStore();
+  const store = new MemoryStore();
   const found: Command = { kind: "found", rules: latestRules, definition: sampleDefinition };
   const { rows } = apply(emptyMarket(), { at: startMs, commands: [found] }, new StoredRowCache(schema));
   store.append(logIndex(1), term(1), rows);
@@ -64,7 +64,7 @@ async function archiveOrders(t: TestContext, stamps: readonly number[], perSegme
     const { market, atMs } = await replayToRestorePoint(
       options,
       await findStartingCopy(options),
-      openMemoryStore(),
+      new MemoryStore(),
     );
     return { orders: market.nextOrder, reached: (atMs - startMs) / 1_000, warnings };
   };

@@ -19,7 +19,7 @@ import type { LogEntry } from "../../../replication/log/port.ts";
 import { sampleOrigin } from "../../backup/backup.test-support.ts";
 import { type BackupOutput, BackupWriter } from "../../backup/backup-writer.ts";
 import type { MarketOrigin } from "../../backup/metadata.ts";
-import { openMemoryStore } from "../../store/memory-store.ts";
+import { MemoryStore } from "../../store/memory-store.ts";
 import { sampleDefinition, sampleKey } from "../../store/sample-entries.test-support.ts";
 import { snapshotState } from "../../store/snapshot-state.ts";
 import type { ReadStoredLog } from "../comparison/compare-log.ts";
@@ -40,7 +40,7 @@ export class ForkingShop {
   readonly #t: TestContext;
   readonly #market = emptyMarket();
   readonly #rows = new StoredRowCache(schema);
-  readonly #store = openMemoryStore();
+  readonly #store = new MemoryStore();
   #term = 1;
 
   constructor(t: TestContext, objects: MarketObjects, cluster: string, entries: readonly LogEntry[] = []) {

@@ -6,7 +6,7 @@ import { byDepth } from "../../../lib/depth.test-support.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import { dayMs } from "../../../lib/iso-time.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
-import { openMemoryStore } from "../../store/memory-store.ts";
+import { MemoryStore } from "../../store/memory-store.ts";
 import { listArchiveInventory } from "../maintenance/inventory.ts";
 import { planRemoval, removeTimeline } from "../maintenance/remove-timeline.ts";
 import { openArchive } from "../objects/location.ts";
@@ -35,7 +35,7 @@ async function assertEachRestores(folder: MarketObjects, shops: readonly Forking
   for (const { objects } of timelines.length > 0 ? timelines : [{ objects: folder }]) {
     const archive = { objects, inventory: await listArchiveInventory(objects) };
     const copy = present(await findIntactCopy(archive, Infinity, assert.fail), "a full copy");
-    const { market, problem } = await replayArchive(archive, copy, Infinity, openMemoryStore());
+    const { market, problem } = await replayArchive(archive, copy, Infinity, new MemoryStore());
     assert.equal(problem, undefined);
     const shop = shops.find(({ stateHash }) => stateHash === formatHash(market.stateHash.value()));
     assert.ok(shop, `no shop ends with ${archive.inventory.segments.at(-1)?.key}`);

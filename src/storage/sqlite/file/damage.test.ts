@@ -13,7 +13,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import { orderNumber } from "../../../lib/units.ts";
 import { assertSameState } from "../../store/conformance.test-support.ts";
-import { openMemoryStore } from "../../store/memory-store.ts";
+import { MemoryStore } from "../../store/memory-store.ts";
 import { appendEntryRange, sampleRows } from "../../store/sample-entries.test-support.ts";
 import { openDatabase } from "../databases.test-support.ts";
 import { quarantineStore } from "../open-sqlite-store.ts";
@@ -294,7 +294,7 @@ describe("a damaged SQLite store", () => {
     await createFilledDatabase(scratch, 50);
     truncateSync(scratch.file, 9_000);
     const { store } = await scratch.openWithDetails();
-    const model = openMemoryStore();
+    const model = new MemoryStore();
     appendEntryRange(sampleRows(), 0, 60, [store, model]);
     await assertSameState(store, model);
     assert.deepEqual((await store.digest()).problems, []);

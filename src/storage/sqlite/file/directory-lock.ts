@@ -10,7 +10,7 @@ import { OperatingFailure } from "../../../lib/failure.ts";
 import { makeDirectoryDurably } from "../../../lib/files/sync-directory.ts";
 import { hasResultCode } from "../tables/sqlite-error.ts";
 
-export interface DirectoryLock {
+export interface DirectoryLock extends Disposable {
   release(): void;
 }
 
@@ -51,11 +51,10 @@ export function lockDirectory(dir: string): DirectoryLock {
     );
   }
   heldLocks.add(database);
-  return {
-    release: () => {
-      if (heldLocks.delete(database)) database.close();
-    },
+  const release = (): void => {
+    if (heldLocks.delete(database)) database.close();
   };
+  return { release, [Symbol.dispose]: release };
 }
 
 /** Like `lockDirectory`, but returns `undefined` if another owner has the lock. */

@@ -37,6 +37,15 @@ export function toReadFailure(file: string, error: unknown, opening: boolean): O
   return failure instanceof OperatingFailure ? failure : unreadableRowsFailure(file, failure);
 }
 
+/** Runs a read of a file that is being opened, and converts its errors with `toReadFailure`. */
+export function withReadFailures<Result>(file: string, read: () => Result): Result {
+  try {
+    return read();
+  } catch (error) {
+    throw toReadFailure(file, error, true);
+  }
+}
+
 /**
  * Whether this SQLite error was caused by a full disk, so that a retry may succeed later. A failed sync never counts,
  * because the file's content on disk is then unknown.

@@ -19,16 +19,12 @@ export const removeRebuiltStore = (directory: string): void =>
  * unless `discardsOld` is set.
  */
 export function installRebuiltStore(directory: string, discardsOld: boolean): QuarantinedFile | undefined {
-  const lock = lockDirectory(directory);
-  try {
-    const old = quarantineFiles(directory, new StoreDamage("the old one was replaced by an earlier state"));
-    renameSync(storeFile(rebuildDirectoryOf(directory)), storeFile(directory));
-    syncDirectory(directory);
-    if (!discardsOld || old === undefined) return old;
-    for (const suffix of ["", "-wal", "-shm"]) rmSync(`${old.file}${suffix}`, { force: true });
-    endRefilling(directory);
-    return undefined;
-  } finally {
-    lock.release();
-  }
+  using _lock = lockDirectory(directory);
+  const old = quarantineFiles(directory, new StoreDamage("the old one was replaced by an earlier state"));
+  renameSync(storeFile(rebuildDirectoryOf(directory)), storeFile(directory));
+  syncDirectory(directory);
+  if (!discardsOld || old === undefined) return old;
+  for (const suffix of ["", "-wal", "-shm"]) rmSync(`${old.file}${suffix}`, { force: true });
+  endRefilling(directory);
+  return undefined;
 }

@@ -9,7 +9,7 @@ import { logIndex, orderNumber, position, term } from "../../../lib/units.ts";
 import { integritySince } from "../../../market/versions.ts";
 import { findAllOrders } from "../../store/all-pages.test-support.ts";
 import { copyNextRange, copyWholeSnapshot } from "../../store/copying.test-support.ts";
-import { openMemoryStore } from "../../store/memory-store.ts";
+import { MemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
 import { memoryDatabase } from "../databases.test-support.ts";
 import { prepareOrderQueries } from "../order-queries.ts";
@@ -56,7 +56,7 @@ function appendEntries(store: Store, from: number, to: number): Store {
 
 /** Compares the store's results with those of the memory store, which examines every order. */
 async function assertMatchesMemoryStore(store: Store, entryCount: number): Promise<void> {
-  const model = appendEntries(openMemoryStore(), 0, entryCount);
+  const model = appendEntries(new MemoryStore(), 0, entryCount);
   for (const fulfillment of [["unfulfilled"], ["fulfilled"], ["unfulfilled", "partial"]] as const) {
     for (const more of [{}, { asOf: position(200) }, { item: 1, after: orderNumber(9) }]) {
       const filter = { fulfillment, limit: 1_000, ...more };
@@ -77,7 +77,7 @@ test("order lists filtered by fulfilment state, and revenue reports, include cha
 
 test("order lists and revenue reports are correct after a half-finished copy of a store is completed from an older snapshot", async () => {
   const store = await scratch.open();
-  const snapshotAt = (count: number) => appendEntries(openMemoryStore(), 0, count).openSnapshot();
+  const snapshotAt = (count: number) => appendEntries(new MemoryStore(), 0, count).openSnapshot();
   const [newer, copy] = [await snapshotAt(600), await store.beginCopy()];
   while (await copyNextRange(newer, copy));
   await copyWholeSnapshot(await snapshotAt(300), copy);

@@ -7,7 +7,7 @@ import { logIndex, position, term } from "../../../lib/units.ts";
 import type { RowChanges } from "../../../market/state/state.ts";
 import { allocationsSince } from "../../../market/versions.ts";
 import { copyNextRange, copyWholeSnapshot } from "../../store/copying.test-support.ts";
-import { openMemoryStore } from "../../store/memory-store.ts";
+import { MemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
 import { snapshotState } from "../../store/snapshot-state.ts";
 import { executeSql, openDatabase } from "../databases.test-support.ts";
@@ -46,7 +46,7 @@ async function append(store: Store, from: number, to: number): Promise<Store> {
   return store;
 }
 
-const modelAfter = (entries: number): Promise<Store> => append(openMemoryStore(), 0, entries);
+const modelAfter = (entries: number): Promise<Store> => append(new MemoryStore(), 0, entries);
 
 async function assertFindsSameKeys(store: Store, entries: number): Promise<void> {
   const keys = Array.from({ length: 2 * history.length }, (_, n) => keyOf(n));

@@ -6,7 +6,7 @@ import type { OrderRow } from "../../../market/tables/rows.ts";
 import { isSameCustomer } from "../../../market/values/customer-key.ts";
 import { findAllOrders } from "../../store/all-pages.test-support.ts";
 import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
-import { openMemoryStore } from "../../store/memory-store.ts";
+import { MemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
 import { appendEntryRange, sampleRows } from "../../store/sample-entries.test-support.ts";
 import { openForReading } from "../file/database.ts";
@@ -63,7 +63,7 @@ describe("the order finder", () => {
   }
 
   it("the order finder returns all orders of an item, customer or reference within a range of numbers, newest first", async () => {
-    const [store, model] = [await scratch.open(), openMemoryStore()];
+    const [store, model] = [await scratch.open(), new MemoryStore()];
     appendEntryRange(sampleRows(), 0, 300, [store, model]);
     await store.flush();
     await assertIndexesMatchModel(model);
@@ -72,7 +72,7 @@ describe("the order finder", () => {
   longTest(
     "orders are found under the first rules, and after the market has adopted newer ones",
     async () => {
-      const [store, model] = [await scratch.open(), openMemoryStore()];
+      const [store, model] = [await scratch.open(), new MemoryStore()];
       const entries = sampleRows();
       appendEntryRange(withRulesVersion1(entries), 0, 100, [store, model]);
       await store.flush();
@@ -97,7 +97,7 @@ describe("the order finder", () => {
       for (const had of [0, 40]) {
         await scratch.end();
         scratch.begin();
-        const [store, source] = [await scratch.open(), openMemoryStore()];
+        const [store, source] = [await scratch.open(), new MemoryStore()];
         const entries = sampleRows();
         if (had > 0) appendEntryRange(withRulesVersion1(entries), 0, had, [store, source]);
         await store.flush();

@@ -6,7 +6,7 @@ import { logIndex, term } from "../../../lib/units.ts";
 import { safeDefaultsSince } from "../../../market/versions.ts";
 import { findAllOrders } from "../../store/all-pages.test-support.ts";
 import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
-import { openMemoryStore } from "../../store/memory-store.ts";
+import { MemoryStore } from "../../store/memory-store.ts";
 import type { OrderFilter, Store } from "../../store/port.ts";
 import { Scratch } from "../scratch.test-support.ts";
 
@@ -78,7 +78,7 @@ for (const source of ["the log", "a copy"])
     const store = await scratch.open();
     if (source === "the log") await fill(store);
     else
-      await copyWholeSnapshot(await (await fill(openMemoryStore())).openSnapshot(), await store.beginCopy());
+      await copyWholeSnapshot(await (await fill(new MemoryStore())).openSnapshot(), await store.beginCopy());
     for (const [filter, numbers] of expected) {
       const found = await findAllOrders(store, { ...filter, limit: 99 });
       assert.deepEqual(

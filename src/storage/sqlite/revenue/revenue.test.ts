@@ -15,7 +15,7 @@ import type { RowChanges } from "../../../market/state/state.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";
 import { findAllChanges } from "../../store/all-pages.test-support.ts";
 import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
-import { openMemoryStore } from "../../store/memory-store.ts";
+import { MemoryStore } from "../../store/memory-store.ts";
 import { sampleKey } from "../../store/sample-entries.test-support.ts";
 import { checkDerivedTables } from "../check-derived-tables.ts";
 import { memoryDatabase, openDatabase } from "../databases.test-support.ts";
@@ -241,7 +241,7 @@ test("a revenue report equals a plain sum over all orders, despite clock jumps, 
 test("the revenue report's tax totals are correct even after the stored sums have lost their mark", async () => {
   const entries = randomEntries(1, { entries: 120, quartersPerJump: 3, linesMax: 3, hasTaxes: true });
   const bounds = [0, firstQuarter + 3, firstQuarter + 9, 2 * firstQuarter];
-  const [model, database] = [openMemoryStore(), writeZeroUnsigned(memoryDatabase(allTablesSql))];
+  const [model, database] = [new MemoryStore(), writeZeroUnsigned(memoryDatabase(allTablesSql))];
   const [write, report] = [
     groupWriter(database, indexWriter(database), noOpRevenueWriter),
     revenueQuery(database),
@@ -276,7 +276,7 @@ test("after a store copies another store's state, its revenue reports are unavai
   scratch.begin();
   t.after(() => scratch.end());
   const entries = randomEntries(1, { entries: 400, quartersPerJump: 20, linesMax: 100 });
-  const model = openMemoryStore();
+  const model = new MemoryStore();
   for (const [i, rows] of entries.slice(0, -1).entries()) model.append(logIndex(i + 1), term(1), rows);
   const store = await scratch.open();
   await copyWholeSnapshot(await model.openSnapshot(), await store.beginCopy(), 1 << 20);

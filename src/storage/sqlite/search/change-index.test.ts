@@ -12,7 +12,7 @@ import type { ChangesFilter } from "../../../market/state/changes-page.ts";
 import type { RowChanges } from "../../../market/state/state.ts";
 import { findAllChanges, findAllOrders } from "../../store/all-pages.test-support.ts";
 import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
-import { openMemoryStore } from "../../store/memory-store.ts";
+import { MemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
 import { memoryDatabase, openDatabase } from "../databases.test-support.ts";
 import { drawnShop, itemNames, soldOnceItem } from "../drawn-shop.test-support.ts";
@@ -140,7 +140,7 @@ async function assertEqualsScan(
 
 test("an item's orders, and changes by item, by period and backward equal a scan, however far the index lags", async (t) => {
   for (let seed = testSeed; seed < testSeed + byDepth(2, 30, 60); seed++) {
-    const [shop, model, database] = [drawnShop(seed), openMemoryStore(), createMemoryDatabase()];
+    const [shop, model, database] = [drawnShop(seed), new MemoryStore(), createMemoryDatabase()];
     t.after(() => database.close());
     const queries = prepareQueries(database);
     const start = () => {
@@ -214,7 +214,7 @@ test("an item's changes, its orders and a day's changes take as many statements 
 });
 
 test("a store builds the index by itself for a file that lacks it, and for a copied state", async () => {
-  const [shop, model] = [drawnShop(testSeed), openMemoryStore()];
+  const [shop, model] = [drawnShop(testSeed), new MemoryStore()];
   const caughtUp = "SELECT 1 FROM change_mark, state WHERE change_mark.position >= state.position - 256";
   const isCaughtUp = (): boolean => withFile((database) => database.prepare(caughtUp).get()) !== undefined;
   async function assertCatchesUp(store: Store): Promise<void> {
@@ -239,7 +239,7 @@ test("a store builds the index by itself for a file that lacks it, and for a cop
 });
 
 test("a step that meets a damaged block builds the index anew, and a scrub under way reports nothing", async (t) => {
-  const [shop, model, database] = [drawnShop(testSeed), openMemoryStore(), createMemoryDatabase()];
+  const [shop, model, database] = [drawnShop(testSeed), new MemoryStore(), createMemoryDatabase()];
   t.after(() => database.close());
   const [write, queries] = [entriesWriter(database), prepareQueries(database)];
   const entries = shop.draw(100);

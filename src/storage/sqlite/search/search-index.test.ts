@@ -10,7 +10,7 @@ import { normalizeForSearch } from "../../../market/values/search-text.ts";
 import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import { findAllChanges, findAllOrders } from "../../store/all-pages.test-support.ts";
 import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
-import { openMemoryStore } from "../../store/memory-store.ts";
+import { MemoryStore } from "../../store/memory-store.ts";
 import type { OrderFilter, Store } from "../../store/port.ts";
 import { prepareChangeQuery } from "../change-queries.ts";
 import { memoryDatabase } from "../databases.test-support.ts";
@@ -130,7 +130,7 @@ async function assertMatchesMemoryStore(
   count: number,
   chosen = filters,
 ): Promise<void> {
-  const model = appendEntries(openMemoryStore(), 0, count);
+  const model = appendEntries(new MemoryStore(), 0, count);
   for (const conditions of chosen) {
     const filter = { ...conditions, limit: 1_000 };
     assert.deepEqual(
@@ -210,7 +210,7 @@ for (const source of ["the log", "a copy"]) {
     if (source === "the log") appendEntries(store, entriesThroughSales, entriesThroughErasure);
     else
       await copyWholeSnapshot(
-        await appendEntries(openMemoryStore(), 0, entriesThroughErasure).openSnapshot(),
+        await appendEntries(new MemoryStore(), 0, entriesThroughErasure).openSnapshot(),
         await store.beginCopy(),
       );
     await assertMatchesMemoryStore(appendEntries(store, entriesThroughErasure, totalEntries), totalEntries);

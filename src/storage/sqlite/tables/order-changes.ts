@@ -6,10 +6,9 @@ import { present } from "../../../lib/assert.ts";
 import { orderEventsIn } from "../../../market/changes/event-changes.ts";
 import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { decodeJournalRow } from "./journal-rows.ts";
+import { decodeJournalRow, decodeOrder, type UndecodedOrder } from "./journal-rows.ts";
 import { type EncodedRecord, readRecordsAt } from "./record-blocks.ts";
 import { prepareArrays, prepareColumn } from "./statements.ts";
-import { decodeOrder, type UndecodedOrder } from "./undecoded-order.ts";
 
 /** How many decoded erasures a selector keeps. Beyond that, it forgets them all. */
 const cachedErasuresMax = 64;
