@@ -785,7 +785,7 @@ export class BazaarClient {
    * bytes; a workbook must be passed as bytes. Importing the same file again changes nothing. See `POST /items/import`.
    */
   async importItems(file: string | Uint8Array, options: T.ImportOptions = {}): Promise<T.ImportResult> {
-    return await importItems(this.#api, await this.resource(), file, options, options.job);
+    return await importItems(this.#api, await this.resource(), file, options);
   }
 
   /**

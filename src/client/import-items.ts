@@ -13,9 +13,7 @@ import type { ImportOptions, ImportResult, ParcelImportOptions } from "./types.t
 /** The extra time that an upload may take. An import of 100,000 items takes half a minute. */
 const uploadExtraTimeMs = 120_000;
 
-function queryOf(
-  options: Omit<ImportOptions, "job"> & { readonly job?: string | undefined },
-): URLSearchParams {
+function queryOf(options: ImportOptions & { readonly job?: string | undefined }): URLSearchParams {
   const { columns = {}, newLocations = [], sameLocations = {}, answers = [], ...others } = options;
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(others)) if (value !== undefined) query.set(name, String(value));
@@ -32,7 +30,7 @@ export async function importItems(
   resource: string,
   file: string | Uint8Array,
   options: ImportOptions,
-  job: "edit" | "receive" | "count" | undefined,
+  job?: "receive" | "count",
 ): Promise<ImportResult> {
   const path = `/${resource}/import?${queryOf({ ...options, job })}`;
   return await upload(api, path, file, options.dryRun, parseImported);

@@ -293,8 +293,6 @@ export interface ImportOptions {
   readonly dryRun?: boolean;
   /** The `previewId` of a dry run. The file is refused if it would now make other changes than that dry run showed. */
   readonly preview?: string;
-  /** Has no effect: `importItems` edits items, unless you set `delivery`. */
-  readonly job?: "edit";
   /** For each problem that has `choices`, the `answer` of one of them, such as `hidden=skip`. */
   readonly answers?: readonly string[];
   /** If set, the file's quantities replace the stock of existing items. */
@@ -336,7 +334,7 @@ export type ParcelImportOptions = Pick<
 >;
 
 /** How a delivery note or a count sheet is read. */
-export type StockFileOptions = Omit<ImportOptions, "job" | "setStock" | "delivery" | "similar">;
+export type StockFileOptions = Omit<ImportOptions, "setStock" | "delivery" | "similar">;
 
 /** The optional fields of a problem or warning. */
 type FindingData = "code" | "text" | "facts" | "remedies";
