@@ -23,34 +23,30 @@ export async function run(flags: FlagsOf<"export">, operands: readonly string[])
   if ((flags.from ?? flags.to ?? flags.format) !== undefined)
     throw usageFailure("--from, --to and --format apply only to the market's tables, as in `export orders`.");
   const timeZone = parseTimeZoneFlag(flags["time-zone"]);
-  const database = await openDatabaseAtPosition(data, await resolveReplicaName(data, given), flags.through);
-  try {
-    const { definition, skus, hasReturns, hasLocations } = database;
-    const through = flags.through === undefined ? database.position : position(flags.through);
-    const rows = createOrderCsvFormatter(definition.currency, {
-      raw,
-      decimal,
-      timeZone,
-      skus,
-      hasReturns,
-      hasLocations,
-      decimals: marketDecimals(definition),
-    });
-    let orders = 0;
-    let chunk = `${bom ? "\ufeff" : ""}${csvHeader({ hasSkus: skus.size > 0, hasReturns, hasLocations, decimal })}`;
-    for (const order of database.orders(through)) {
-      chunk += rows(order);
-      orders++;
-      if (chunk.length < chunkCharacters) continue;
-      if (!stdout.write(chunk)) await once(stdout, "drain");
-      chunk = "";
-    }
-    stdout.write(chunk);
-    process.stderr.write(
-      `${orders} orders, as of position ${through}; --through ${through} gives the same output on every replica\n`,
-    );
-  } finally {
-    database.close();
+  using database = await openDatabaseAtPosition(data, await resolveReplicaName(data, given), flags.through);
+  const { definition, skus, hasReturns, hasLocations } = database;
+  const through = flags.through === undefined ? database.position : position(flags.through);
+  const rows = createOrderCsvFormatter(definition.currency, {
+    raw,
+    decimal,
+    timeZone,
+    skus,
+    hasReturns,
+    hasLocations,
+    decimals: marketDecimals(definition),
+  });
+  let orders = 0;
+  let chunk = `${bom ? "\ufeff" : ""}${csvHeader({ hasSkus: skus.size > 0, hasReturns, hasLocations, decimal })}`;
+  for (const order of database.orders(through)) {
+    chunk += rows(order);
+    orders++;
+    if (chunk.length < chunkCharacters) continue;
+    if (!stdout.write(chunk)) await once(stdout, "drain");
+    chunk = "";
   }
+  stdout.write(chunk);
+  process.stderr.write(
+    `${orders} orders, as of position ${through}; --through ${through} gives the same output on every replica\n`,
+  );
   return exitCodes.ok;
 }

@@ -24,8 +24,7 @@ const printToStderr = (line: string): boolean => process.stderr.write(`${line}\n
 async function lastCommittedIndex(data: string, name: string, { directory }: ReplicaFiles): Promise<number> {
   const running = await runningReplicaStatus(data, name);
   if (running?.commitIndex !== undefined) return running.commitIndex;
-  const view = openReadOnlyView(directory);
-  view?.close();
+  using view = openReadOnlyView(directory);
   printToStderr(
     `${name} is not running. Entries that its database does not include yet may be shown as uncommitted.`,
   );

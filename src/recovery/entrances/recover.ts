@@ -76,27 +76,23 @@ export async function recover(
   // Take the directory's lock, unless a running host has it and the request is no restore: such a request works without it.
   const runsBesideHost = isDirectoryLocked(current) && !id?.startsWith("restore");
   const advice = `A restore needs a stopped market: run ${quoteCommand("down")} on every host.`;
-  const lock = runsBesideHost ? undefined : await lockDataDirectory(current, { advice });
-  try {
-    // Another recovery may have written a pointer while this one waited for the lock.
-    refuseIfSetAside(current, followSuccessors(current).directory);
-    const cluster = readCluster(current, log) ?? (await readMarketOnEngine(engineUrl));
-    const settings = cluster
-      ? { ...givenSettings, name: cluster.file.market.name }
-      : await withMarketName(givenSettings, request);
-    // With etcd or PostgreSQL, the market may run on another host, so the survey must find out.
-    const isRunning = engineUrl === undefined ? runsBesideHost : undefined;
-    say.progress?.report("checking the databases, the log and the archive");
-    const survey = await surveySources(settings, { by: "recover", cluster, isRunning, say });
-    const [{ facts }, plan] = [survey, planRecovery(survey.facts)];
-    if (id !== undefined) return { facts, plan, ...(await carryOutChoice(id, plan, survey, request)) };
-    const refusal = await request.findStartRefusal?.();
-    if (refusal === undefined) return { facts, plan, text: reportText(survey, plan) };
-    const text = reportText(survey, plan, describeRefusedSettings(refusal, resolve(request.data)));
-    return { facts, plan: { ...plan, step: "refuse" }, refusal, text };
-  } finally {
-    lock?.release();
-  }
+  using _lock = runsBesideHost ? undefined : await lockDataDirectory(current, { advice });
+  // Another recovery may have written a pointer while this one waited for the lock.
+  refuseIfSetAside(current, followSuccessors(current).directory);
+  const cluster = readCluster(current, log) ?? (await readMarketOnEngine(engineUrl));
+  const settings = cluster
+    ? { ...givenSettings, name: cluster.file.market.name }
+    : await withMarketName(givenSettings, request);
+  // With etcd or PostgreSQL, the market may run on another host, so the survey must find out.
+  const isRunning = engineUrl === undefined ? runsBesideHost : undefined;
+  say.progress?.report("checking the databases, the log and the archive");
+  const survey = await surveySources(settings, { by: "recover", cluster, isRunning, say });
+  const [{ facts }, plan] = [survey, planRecovery(survey.facts)];
+  if (id !== undefined) return { facts, plan, ...(await carryOutChoice(id, plan, survey, request)) };
+  const refusal = await request.findStartRefusal?.();
+  if (refusal === undefined) return { facts, plan, text: reportText(survey, plan) };
+  const text = reportText(survey, plan, describeRefusedSettings(refusal, resolve(request.data)));
+  return { facts, plan: { ...plan, step: "refuse" }, refusal, text };
 }
 
 /** Decides which market an empty data directory is meant for. */

@@ -96,8 +96,8 @@ async function restoreKeepingLog(path: string, flags: Flags, output: RestoreOutp
       `The market in ${data} uses a different kind of log storage than --log specifies.`,
       `Pass the same --log value that you use with ${quoteCommand("up")}.`,
     );
-  const lock = lockDirectory(data);
-  await rebuildDatabases(path, { data, engineUrl }, output).finally(() => lock.release());
+  using _lock = lockDirectory(data);
+  await rebuildDatabases(path, { data, engineUrl }, output);
   return `Start it with ${quoteCommand("up", `--data ${quoteForShell(flags.data)}`)} and its usual flags.\n`;
 }
 
@@ -111,24 +111,20 @@ async function createMarket(source: RestoreSource, flags: Flags, output: Restore
       ? undefined
       : await (await import("../carry-out/replace-market.ts")).prepareReplacement(replacedUrl, source);
   prepareForRestore(directory);
-  const lock = lockDirectory(directory);
-  try {
-    const { engine, url } = externalLog ?? { engine: "embedded" };
-    const { host } = url === undefined ? {} : await setUpFirstHost(url, flags["host-name"]);
-    // The new market must not inherit the warnings and comparison results that an interrupted attempt has left.
-    await deleteArchiveNotes(directory);
-    const target = {
-      directory,
-      log: { engine, url },
-      host,
-      orders,
-      isStaging,
-      beforeCompletion: sealReplacedLog,
-    };
-    await restoreInto(target, source, output);
-  } finally {
-    lock.release();
-  }
+  using _lock = lockDirectory(directory);
+  const { engine, url } = externalLog ?? { engine: "embedded" };
+  const { host } = url === undefined ? {} : await setUpFirstHost(url, flags["host-name"]);
+  // The new market must not inherit the warnings and comparison results that an interrupted attempt has left.
+  await deleteArchiveNotes(directory);
+  const target = {
+    directory,
+    log: { engine, url },
+    host,
+    orders,
+    isStaging,
+    beforeCompletion: sealReplacedLog,
+  };
+  await restoreInto(target, source, output);
   if (externalLog !== undefined && replacedUrl === undefined)
     output.say(
       "No market was marked as replaced (--replaces), so see that no host of the old one runs or starts again. Both would sell the same units.",

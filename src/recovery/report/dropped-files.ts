@@ -111,26 +111,22 @@ export class DroppedHistoryWriter implements DroppedHistorySink {
   #writeAffectedOrders(databaseDirectory: string, forkPosition: number): readonly number[] {
     const shipped: number[] = [];
     const { orders, changedOrders } = this.#files;
-    const database = present(openReadOnlyView(databaseDirectory), "the newest state");
-    try {
-      const { definition, skus, hasReturns, hasLocations } = database;
-      const columns = { hasSkus: skus.size > 0, hasReturns, hasLocations };
-      const decimals = marketDecimals(definition);
-      const toCsv = createOrderCsvFormatter(definition.currency, { ...columns, skus, decimals });
-      for (const file of [orders, changedOrders]) file.header = csvHeader(columns);
-      for (const state of database.orders(database.position)) {
-        const lastChanges = [state.cancellation, state.returns?.at(-1), state.events?.at(-1)];
-        if (state.order.position > forkPosition) {
-          orders.add(toCsv(state));
-          this.#printedOrders += `              ${describeOrder(state, definition)}\n`;
-          if (unitsByLine(state).some(({ fulfilled }) => fulfilled.length > 0))
-            shipped.push(state.order.number);
-        } else if (lastChanges.some((row) => row !== undefined && row.position > forkPosition))
-          changedOrders.add(toCsv(state));
-      }
-      return shipped;
-    } finally {
-      database.close();
+    using database = present(openReadOnlyView(databaseDirectory), "the newest state");
+    const { definition, skus, hasReturns, hasLocations } = database;
+    const columns = { hasSkus: skus.size > 0, hasReturns, hasLocations };
+    const decimals = marketDecimals(definition);
+    const toCsv = createOrderCsvFormatter(definition.currency, { ...columns, skus, decimals });
+    for (const file of [orders, changedOrders]) file.header = csvHeader(columns);
+    for (const state of database.orders(database.position)) {
+      const lastChanges = [state.cancellation, state.returns?.at(-1), state.events?.at(-1)];
+      if (state.order.position > forkPosition) {
+        orders.add(toCsv(state));
+        this.#printedOrders += `              ${describeOrder(state, definition)}\n`;
+        if (unitsByLine(state).some(({ fulfilled }) => fulfilled.length > 0))
+          shipped.push(state.order.number);
+      } else if (lastChanges.some((row) => row !== undefined && row.position > forkPosition))
+        changedOrders.add(toCsv(state));
     }
+    return shipped;
   }
 }

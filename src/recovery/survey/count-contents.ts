@@ -111,8 +111,8 @@ async function countSources(
       // If the database has applied the whole log, its feed need not be read again.
       const ofDisk = directory === local.newest?.directory ? marked.get("disk") : undefined;
       if (ofDisk !== undefined) return ofDisk;
-      const database = openReadOnlyView(directory);
-      return await readDatabaseMarks(counting, database).finally(() => database?.close());
+      using database = openReadOnlyView(directory);
+      return await readDatabaseMarks(counting, database);
     }
     progress.begin("listing the archive");
     const archive = progress.trackArchive(await findArchivedMarket(source));

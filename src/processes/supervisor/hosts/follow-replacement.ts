@@ -46,27 +46,23 @@ export async function followReplacement(host: ReplacedHost): Promise<void> {
   if (parsed?.kind !== "valid" || parsed.file.engine !== engine || isDirectoryLocked(old)) return;
   const { cluster, replacedBy } = (await readLogRecord(url)) ?? {};
   if (cluster === undefined || cluster === parsed.file.cluster || replacedBy !== undefined) return;
-  const lock = await lockDataDirectory(old);
-  try {
-    refuseIfSetAside(old, followSuccessors(old).directory);
-    await waitForEarlierProcesses(
-      old,
-      replicasOf(parsed.file).map(({ id }) => id),
-    );
-    // Behind a broken pointer there may be the only database of the new market.
-    const mayJoin = host.mayJoin && problem === undefined;
-    const next =
-      listRestoredDirectories(given).find((each) => clusterIdIn(each) === cluster && !hasSuccessor(each)) ??
-      (mayJoin ? await joinReplacement(host, old, parsed.file) : undefined);
-    if (next === undefined) return;
-    copyHostSettings(old, next, host.archive);
-    writeSuccessor(given, old, next);
-    warn(
-      `A recovery has replaced the market in ${old}, so this host continues in ${next}. The old data is set aside. Unless \`recover\` ran on this host, it may have orders that were not counted (docs/operate/recovery.md).`,
-    );
-  } finally {
-    lock.release();
-  }
+  using _lock = await lockDataDirectory(old);
+  refuseIfSetAside(old, followSuccessors(old).directory);
+  await waitForEarlierProcesses(
+    old,
+    replicasOf(parsed.file).map(({ id }) => id),
+  );
+  // Behind a broken pointer there may be the only database of the new market.
+  const mayJoin = host.mayJoin && problem === undefined;
+  const next =
+    listRestoredDirectories(given).find((each) => clusterIdIn(each) === cluster && !hasSuccessor(each)) ??
+    (mayJoin ? await joinReplacement(host, old, parsed.file) : undefined);
+  if (next === undefined) return;
+  copyHostSettings(old, next, host.archive);
+  writeSuccessor(given, old, next);
+  warn(
+    `A recovery has replaced the market in ${old}, so this host continues in ${next}. The old data is set aside. Unless \`recover\` ran on this host, it may have orders that were not counted (docs/operate/recovery.md).`,
+  );
 }
 
 /** Prepares a directory as a host's first start with `--join` does. Returns `undefined` if `file` was not replaced. */
