@@ -1,13 +1,16 @@
 /**
  * The mail-order shop's bookkeeper says how orders were paid, moves money, and runs a payout program by hand. It works
  * between the rounds, when nobody else changes an order, and checks each purchase against what it has done so far.
+ * While a market still has the old rules, the bookkeeper can only read the book.
  */
 
 import type { components } from "../../../src/client/api.generated.ts";
-import { present } from "../../../src/lib/assert.ts";
+import { assert, present } from "../../../src/lib/assert.ts";
+import { replyPosition } from "../../sim/market/retried-write.ts";
 import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
+import { isTransient } from "../../sim/market/until-answered.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";
-import type { Request } from "../../sim/modules/http.ts";
+import type { Outcome, Request } from "../../sim/modules/http.ts";
 import type { Reply } from "../../sim/world/http-client.ts";
 import { sum } from "./model-actions.ts";
 import { assertMatchesModel } from "./model-assertion.ts";
@@ -28,7 +31,11 @@ interface ProviderPayment {
 
 type Api = components["schemas"];
 type Purchase = Api["Purchase"];
-type Send = (request: Request, key?: string) => Promise<Reply>;
+
+interface Transport {
+  sendOnce(request: Request, key?: string): Promise<Outcome>;
+  sendUntilAnswered(request: Request, key?: string): Promise<Reply>;
+}
 
 export const bookkeepingSituations = {
   stated: "a payment was stated",
@@ -47,12 +54,33 @@ const statements: readonly Statement[] = [
   { paid: "provider", reference: "card-2", amountMinor: 100 },
 ];
 
+/**
+ * The requests that need the new rules. None can have an effect, even if it arrives after their adoption: no purchase
+ * reaches this version.
+ */
+function probesOfNewRules(number: number): readonly Request[] {
+  const change = (path: string, body = {}) =>
+    jsonRequest("POST", `/orders/${number}/${path}`, { ...body, version: 1_000_000 });
+  return [
+    change("payment", { paid: "elsewhere" }),
+    change("movements", { amountMinor: 1, method: "bank" }),
+    change("refunds/correct", { refundId: 1, refundMinor: 0 }),
+    change("purchase/settle"),
+    change("purchase/resume"),
+    change("purchase/copy", { payments: [] }),
+    jsonRequest("POST", "/orders?dryRun=true", { name: "Voucher", quantity: 1 }),
+  ];
+}
+
+/** How often the bookkeeper repeats a change until the market has the new rules. The whole shop waits meanwhile. */
+const waitsForNewRulesChance = 0.05;
+
 const standingOf = ({ movements }: Purchase): Purchase["movements"] =>
   movements.filter((row) => row.state !== "failed" && (row.takesBack ?? row.takenBackBy) === undefined);
 
 export function createBookkeeper(
-  { clients, reached }: SimulationContext<string>,
-  send: Send,
+  { clients, reached, newRulesPosition }: SimulationContext<string>,
+  { sendOnce, sendUntilAnswered }: Transport,
   shop: ShopModel,
 ) {
   const { schedule } = clients;
@@ -61,6 +89,23 @@ export function createBookkeeper(
   const transfers: { readonly order: number; readonly amountMinor: number }[] = [];
   /** The provider's books. It has received what the market showed when the payment was first read. */
   const providerPayments = new Map<string, ProviderPayment>();
+  const readUnderOldRules = new Set<number>();
+
+  function checkHasNewRules({ url }: Request, reply: Reply): void {
+    // A request that is invalid has no position.
+    const position = reply.status === 422 ? Number.MAX_SAFE_INTEGER : replyPosition(reply);
+    assert(
+      position >= newRulesPosition(),
+      () => `the old rules answered ${url}: ${reply.status} ${reply.body}`,
+    );
+  }
+
+  async function probeNewRules(request: Request): Promise<void> {
+    const outcome = await sendOnce(request, clients.newIdempotencyKey());
+    if (outcome.kind !== "reply" || isTransient(outcome)) return;
+    assert([200, 409].includes(outcome.status), () => `${request.url} was answered ${outcome.body}`);
+    checkHasNewRules(request, outcome);
+  }
 
   async function statePayment(number: number): Promise<void> {
     const [statement, { balance, payments }] = [schedule.pick(statements), await readChecked(number)];
@@ -166,12 +211,13 @@ export function createBookkeeper(
 
   /** Two of the staff have seen the same version, so exactly one of their changes is recorded. */
   async function raceWriteOff(number: number): Promise<void> {
-    const { version, balance } = await readChecked(number);
+    const { version, balance, orders } = await readChecked(number);
     const replies = await Promise.all(
       ["settle", "resume"].map((path) => post(number, `purchase/${path}`, { version })),
     );
     const statuses = replies.map(({ status }) => status);
     assertMatchesModel("the statuses of two changes of one version", statuses.toSorted(), [200, 409]);
+    for (const order of orders) shop.uncheckedOrders.delete(order);
     const { owedBy, amountMinor } = (await readChecked(number)).balance;
     assertMatchesModel(
       `the debt of order ${number}`,
@@ -206,6 +252,8 @@ export function createBookkeeper(
         chargeMinor - sumAmounts(movements.filter(({ state }) => state !== "failed")),
       ],
     );
+    if (orders.some((order) => shop.uncheckedOrders.has(order)))
+      assertMatchesModel(`whether the balance of order ${number} is unverified`, balance.unverified, true);
     const isShared = [...stated].some(
       ([order, { reference = "" }]) => !orders.includes(order) && references.includes(reference),
     );
@@ -214,12 +262,13 @@ export function createBookkeeper(
   }
 
   async function read(url: string) {
-    return JSON.parse((await send({ method: "GET", url })).body).data;
+    return JSON.parse((await sendUntilAnswered({ method: "GET", url })).body).data;
   }
 
   async function post(number: number, path: string, body: object) {
     const request = jsonRequest("POST", `/orders/${number}/${path}`, body);
-    const reply = await send(request, clients.newIdempotencyKey());
+    const reply = await sendUntilAnswered(request, clients.newIdempotencyKey());
+    checkHasNewRules(request, reply);
     return { status: reply.status, ...JSON.parse(reply.body) };
   }
 
@@ -230,6 +279,11 @@ export function createBookkeeper(
 
     async workOn(number: number): Promise<void> {
       const { orders } = await readChecked(number);
+      if (!Number.isFinite(newRulesPosition())) {
+        readUnderOldRules.add(number);
+        await Promise.all(probesOfNewRules(number).map(probeNewRules));
+        if (!schedule.chance(waitsForNewRulesChance)) return;
+      }
       for (const order of orders) shop.ordersWithOwnBooks.add(order);
       // Once money has moved, a statement may count it again, and is then refused.
       if (transfersOf(orders).length === 0 && schedule.chance(0.7)) await statePayment(number);
@@ -245,11 +299,13 @@ export function createBookkeeper(
     },
 
     async checkEverything(): Promise<void> {
-      await Promise.all(
-        [...new Set([...stated.keys(), ...transfers.map(({ order }) => order)])].map((number) =>
-          readChecked(number),
-        ),
-      );
+      const numbers = new Set([
+        ...stated.keys(),
+        ...transfers.map(({ order }) => order),
+        ...readUnderOldRules,
+        ...shop.uncheckedOrders,
+      ]);
+      await Promise.all([...numbers].map((number) => readChecked(number)));
     },
 
     /** Checks that the cash book has each movement once. */

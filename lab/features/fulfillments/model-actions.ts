@@ -29,6 +29,9 @@ export const shopItems: Readonly<Record<ShopItemName, ShopItem>> = {
   Badge: { priceMinor: 1_500, stock: { default: 0 }, isHandedOver: true },
 };
 
+/** The rules that decided an action. During a rolling upgrade, the market still has the `old` ones, of release 2.0. */
+export type RulesInForce = "old" | "new";
+
 export interface Line {
   readonly name: ShopItemName;
   readonly quantity: number;
@@ -172,6 +175,8 @@ export interface ReplyData {
   readonly returnableMinor?: readonly number[];
   readonly owedMinor?: number;
   readonly misallocated?: readonly { readonly refundId: number }[];
+  readonly reference?: string;
+  readonly paid?: string;
   readonly exchange?: { readonly differenceMinor: number };
   readonly fulfillment?: string;
   readonly fulfillments?: readonly { readonly tracking?: string }[];

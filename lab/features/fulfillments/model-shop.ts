@@ -13,6 +13,7 @@ import {
   type PaymentMark,
   type ReplyData,
   type Return,
+  type RulesInForce,
   type Shipment,
   type ShopItemName,
   shopItems,
@@ -23,7 +24,7 @@ import { amountOfTax, basketGrandTotal, nameOfTax, receiptOf } from "./model-cas
 import { Order, type Unit } from "./model-order.ts";
 import { checkDefaultRefund, checkRefunds } from "./model-refund-laws.ts";
 import { type Piece, Shelf, stockUsedPerUnit } from "./model-shelf.ts";
-import type { Refund } from "./model-till.ts";
+import { isPaidElsewhere, type Refund } from "./model-till.ts";
 
 /**
  * What the model expects of an action. If the market must accept the action, this is a function that applies the
@@ -87,6 +88,11 @@ export function createShopModel() {
   const revisions = new Map<number, number>();
   /** The orders whose purchase may have got less than its charge, or may have been refunded by the provider. */
   const ordersWithOwnBooks = new Set<number>();
+  /**
+   * The orders whose balance the old rules have left in doubt, until staff have looked (docs/operate/upgrade.md). Either
+   * nobody said how an exchange's difference was paid, or a card refund was lowered that the provider may have made.
+   */
+  const uncheckedOrders = new Set<number>();
 
   function revisionOf(number: number): number {
     return revisions.get(number) ?? 0;
@@ -174,7 +180,7 @@ export function createShopModel() {
     return (shown) => sell(shown.number, reserveOrder(action.basket, shown));
   }
 
-  function planOrderAction(action: OrderAction): ModelUpdate {
+  function planOrderAction(action: OrderAction, rules: RulesInForce): ModelUpdate {
     const order = present(orders.get(action.number), "a changed order");
     if (order.isCancelled && !["edit", "refund", "correct"].includes(action.kind)) return undefined;
     switch (action.kind) {
@@ -190,7 +196,7 @@ export function createShopModel() {
       case "return":
         return planReturn(order, action.back, action.mark);
       case "exchange":
-        return planExchange(order, action);
+        return planExchange(order, action, rules);
       case "cancel":
         return planCancellation(order, action.mark);
       case "refund":
@@ -205,7 +211,13 @@ export function createShopModel() {
       case "correct": {
         const old = order.till.refunds[action.refundId - 1];
         if (old === undefined || !order.till.canCorrect(old, action.correction)) return undefined;
-        return (shown) => order.till.correct(old, action.correction, shown);
+        return (shown) => {
+          const dueMinor = order.till.providerRefundsMinor;
+          order.till.correct(old, action.correction, shown);
+          const isPaidByCard = shown.reference !== undefined && !ordersWithOwnBooks.has(action.number);
+          if (rules === "old" && isPaidByCard && order.till.providerRefundsMinor < dueMinor)
+            uncheckedOrders.add(action.number);
+        };
       }
       case "edit":
         return () => {
@@ -234,6 +246,13 @@ export function createShopModel() {
   function mayExceedReceipts(action: Action): boolean {
     const handsBack = action.kind === "correct" || ("mark" in action && action.mark.paidElsewhere === true);
     return handsBack && "number" in action && ordersWithOwnBooks.has(action.number);
+  }
+
+  /** Whether the action pays a card refund by hand, while the order's balance is in doubt. */
+  function paysUncheckedOrder(action: Action): boolean {
+    if (action.kind !== "correct" || !uncheckedOrders.has(action.number)) return false;
+    const old = orders.get(action.number)?.till.refunds[action.refundId - 1];
+    return old !== undefined && !isPaidElsewhere(old) && action.correction.paidElsewhere === true;
   }
 
   function makeOffers(): void {
@@ -326,6 +345,7 @@ export function createShopModel() {
   function planExchange(
     order: Order,
     { number, back, basket, offer = "" }: Extract<Action, { kind: "exchange" }>,
+    rules: RulesInForce,
   ): ModelUpdate {
     const units = order.unitsToReturn(back);
     if (units === undefined) return undefined;
@@ -342,7 +362,14 @@ export function createShopModel() {
       : shelf.hasEnoughFor(basket.lines, reusable.flat());
     if (!hasPieces || !isWithinLimits(basket, units)) return undefined;
     return (shown) => {
-      const amountMinor = basketGrandTotal(basket) - present(shown.exchange, "an exchange").differenceMinor;
+      const { differenceMinor } = present(shown.exchange, "an exchange");
+      const amountMinor = basketGrandTotal(basket) - differenceMinor;
+      assertMatchesModel(
+        `how the difference of order ${shown.number} was paid, under the ${rules} rules`,
+        shown.paid,
+        differenceMinor > 0 && rules === "new" ? "unpaid" : undefined,
+      );
+      if (differenceMinor > 0 && rules === "old") uncheckedOrders.add(shown.number);
       refundReturn(order, back, { amountMinor, mark: {}, state: "credited" });
       returnUnits(order, units, back);
       offers.delete(offer);
@@ -386,6 +413,7 @@ export function createShopModel() {
     revisionOf,
     revisions,
     ordersWithOwnBooks,
+    uncheckedOrders,
     importedParcels,
     offers,
     waitingCustomers,
@@ -397,7 +425,7 @@ export function createShopModel() {
      * Checks the market's answer to an action, and applies it to the model. `answer` is the reply's data, or the reason
      * of a refusal.
      */
-    applyAnswer(action: Action, answer: ReplyData | string): void {
+    applyAnswer(action: Action, answer: ReplyData | string, rules: RulesInForce): void {
       const isStale = "ifRevision" in action && action.ifRevision !== revisionOf(action.number);
       assertMatchesModel(
         `the precondition of ${JSON.stringify(action)}`,
@@ -405,14 +433,17 @@ export function createShopModel() {
         isStale,
       );
       if (isStale) return;
-      const effect = "number" in action ? planOrderAction(action) : planShopAction(action);
+      const effect = "number" in action ? planOrderAction(action, rules) : planShopAction(action);
       if (typeof answer === "string") {
         // The model does not know the market's maximum quantities, which vary between runs. Other checkers verify that
         // kind of refusal.
         const isRight =
           effect === undefined ||
           answer === "max-quantity-exceeded" ||
-          (answer === "movement-refused" && mayExceedReceipts(action)) ||
+          // The old rules have no book against which to check a refund.
+          (answer === "movement-refused" &&
+            rules === "new" &&
+            (mayExceedReceipts(action) || paysUncheckedOrder(action))) ||
           // A delayed copy of a delivery's request can lock the items in a later round.
           (answer === "import-in-progress" && ["count", "deliver"].includes(action.kind));
         assert(isRight, () => `refused as ${answer}, though possible: ${JSON.stringify(action)}`);

@@ -59,6 +59,12 @@ export class Till {
     return this.#paidMinor - sum(this.standingRefunds.map(({ amountMinor }) => amountMinor));
   }
 
+  /** The standing refunds that the payment provider is to make. */
+  get providerRefundsMinor(): number {
+    const due = this.refunds.filter((refund) => refund.state === "paid" && !isPaidElsewhere(refund));
+    return sum(due.map(({ amountMinor }) => amountMinor));
+  }
+
   refund(details: Omit<Refund, "id">, isInFeed = true): void {
     const refund = { ...details, id: this.refunds.length + 1 };
     this.refunds.push(refund);

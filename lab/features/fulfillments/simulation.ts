@@ -10,7 +10,6 @@ import { assert } from "../../../src/lib/assert.ts";
 import { type ItemDefinition, toStockFields } from "../../../src/market/definition/definition.ts";
 import type { Sender } from "../../sim/market/clients.ts";
 import { isBlockedByImport, replyPosition } from "../../sim/market/retried-write.ts";
-import { hasRollingUpgrade } from "../../sim/market/rolling-upgrade.ts";
 import {
   type Participant,
   type Simulation,
@@ -27,7 +26,7 @@ import {
   untilAnswered,
 } from "../../sim/market/until-answered.ts";
 import { epochMs } from "../../sim/modules/clock.ts";
-import type { Request } from "../../sim/modules/http.ts";
+import type { Outcome, Request } from "../../sim/modules/http.ts";
 import type { Reply } from "../../sim/world/http-client.ts";
 import { seedUsesApiKeys } from "../access/simulation.ts";
 import { hasLinkedItems } from "../items/locations/simulation.ts";
@@ -75,18 +74,19 @@ const furtherSituations = {
   importRepeated: "a parcel was imported again",
 } as const;
 
+/** Counted, but no coverage goal: so few seeds have both a shop and an upgrade that a correct set of runs may miss it. */
+const oldRulesSituation = "the mail-order shop was answered under the old rules";
+
 /**
  * The seeds whose runs may include a mail-order shop. Runs with linked items, scarce goods, API keys or
  * sale dates never do. With sale dates, the simulated clocks may be off by more than the period that the shop's sales
  * report covers.
- * Nor do runs with a rolling upgrade, because the model knows only the newest rules of taxes and movements.
  */
 const drawsMailOrderShop = shareOfSeeds(0.35, 0x73_686987);
 
 export const hasMailOrderShop = (seed: number): boolean =>
-  ![hasLinkedItems, seedUsesApiKeys, hasSaleDates, sellsScarceGoods, hasRollingUpgrade].some((has) =>
-    has(seed),
-  ) && drawsMailOrderShop(seed);
+  ![hasLinkedItems, seedUsesApiKeys, hasSaleDates, sellsScarceGoods].some((has) => has(seed)) &&
+  drawsMailOrderShop(seed);
 
 const items = shopItemNames.map((name): ItemDefinition => {
   const { priceMinor, stock = {}, uses, isHandedOver, maxPerCustomer } = shopItems[name];
@@ -119,21 +119,28 @@ const repeatChance = 0.1;
 const importChance = 0.3;
 const deliveryChance = 0.2;
 const bookkeepingChance = 0.3;
+/** An upgrade may end only after the clients were stopped. The shop then still works this long under the new rules. */
+const roundsAfterUpgradeMin = 6;
 const yearMs = 365 * 86_400_000;
 
 function joinWithMailOrderShop(scene: SimulationContext<string>): Participant {
-  const { clients, reached } = scene;
+  const { clients, reached, newRulesPosition } = scene;
   const { schedule, http, ports } = clients;
   const shop = createShopModel();
-  const bookkeeper = createBookkeeper(scene, sendUntilAnswered, shop);
+  const bookkeeper = createBookkeeper(scene, { sendOnce, sendUntilAnswered }, shop);
   const receivingClerk = createReceivingClerk(scene, sendUntilAnswered);
+  const hasNewRules = (): boolean => Number.isFinite(newRulesPosition());
   let isRunning = true;
 
   async function runRounds(): Promise<void> {
-    while (!clients.isStopped) {
+    let roundsLeft = newRulesPosition() === 0 ? 0 : roundsAfterUpgradeMin;
+    while (!clients.isStopped || roundsLeft > 0) {
+      if (hasNewRules()) roundsLeft--;
       const calls = await Promise.all(drawRound(schedule, shop).map((action) => sendAction(action)));
-      for (const { action, answer } of calls.sort((a, b) => a.position - b.position)) {
-        shop.applyAnswer(action, answer);
+      for (const { action, answer, position } of calls.sort((a, b) => a.position - b.position)) {
+        const rules = position < newRulesPosition() ? "old" : "new";
+        shop.applyAnswer(action, answer, rules);
+        if (rules === "old") reached(oldRulesSituation);
         const situation = situations[typeof answer === "string" ? answer : action.kind];
         if (situation !== undefined) reached(situation);
         if (typeof answer === "string") continue;
@@ -151,6 +158,9 @@ function joinWithMailOrderShop(scene: SimulationContext<string>): Participant {
   }
 
   async function keepBooks(): Promise<void> {
+    // After an upgrade, the manual tells staff to look through the unchecked purchases.
+    if (hasNewRules() && shop.uncheckedOrders.size > 0 && schedule.chance(0.5))
+      return await bookkeeper.workOn(schedule.pick([...shop.uncheckedOrders]));
     const numbers = [...shop.orders.keys()];
     if (numbers.length === 0 || !schedule.chance(bookkeepingChance)) return;
     await bookkeeper.workOn(schedule.pick(numbers));
@@ -231,12 +241,14 @@ function joinWithMailOrderShop(scene: SimulationContext<string>): Participant {
     return okBody(await sendUntilAnswered({ method: "GET", url }), url);
   }
 
+  function sendOnce(request: Request, key?: string, attempt = 1): Promise<Outcome> {
+    const sender: Sender = (port, keyed, timeoutMs) =>
+      http.request(port, withOperatorToken(keyed), Math.min(timeoutMs, attempt * timeoutStepMs));
+    return clients.send(schedule.pick(ports), { ...request, sender }, key);
+  }
+
   function sendUntilAnswered(request: Request, key?: string): Promise<Reply> {
-    const send = (attempt: number) => {
-      const sender: Sender = (port, keyed, timeoutMs) =>
-        http.request(port, withOperatorToken(keyed), Math.min(timeoutMs, attempt * timeoutStepMs));
-      return clients.send(schedule.pick(ports), { ...request, sender }, key);
-    };
+    const send = (attempt: number) => sendOnce(request, key, attempt);
     const isRetryable = (reply: Reply): boolean =>
       isTransient(reply) || (key === undefined && isBlockedByImport(reply));
     return untilAnswered(send, () => clients.waitToRetry(schedule.random() * retryMs), isRetryable);

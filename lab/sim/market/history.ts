@@ -124,7 +124,8 @@ export function createMarketRun(
     answered: (operation) => onAnswer(operation),
     sent: (port, orders) => marketFaults.onSent(world.network.machineAt(port), orders),
   });
-  const scene = { seed, faults, cluster, clients, nemesis };
+  const newRulesPosition = upgrade?.newRulesPosition ?? (() => 0);
+  const scene = { seed, faults, cluster, clients, nemesis, newRulesPosition };
   const participants: readonly Participant[] = simulations.map((simulation) =>
     simulation.join({ ...scene, reached: coverage.declare(simulation.situations) }),
   );

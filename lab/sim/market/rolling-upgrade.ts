@@ -3,10 +3,11 @@
  * current release, amid the other faults, and the market adopts the new rules. An old process runs today's code, and
  * only announces the old rules.
  */
-import { latestRules } from "../../../src/app/schema.ts";
+import { type Command, latestRules } from "../../../src/app/schema.ts";
 import { oldestServedRules } from "../../../src/market/versions.ts";
 import type { Fault, Nemesis } from "../faults/nemesis.ts";
 import type { Machine } from "../machines/machine.ts";
+import { watchEntries } from "../modules/apply.ts";
 import { olderRulesByMachine } from "../modules/known-rules.ts";
 import type { SimCluster } from "./cluster.ts";
 import { shareOfSeeds } from "./simulated-feature.ts";
@@ -24,6 +25,12 @@ export function prepareRollingUpgrade(cluster: SimCluster) {
   cluster.beforeStart = (machine) => {
     if (installed.delete(machine)) olderRulesByMachine.delete(machine);
   };
+
+  let newRulesPosition = Number.POSITIVE_INFINITY;
+  watchEntries((commands, first) => {
+    const index = commands.findIndex(bringsNewRules);
+    if (index !== -1) newRulesPosition = Math.min(newRulesPosition, first + index);
+  });
 
   const adoptedRules = (): readonly number[] =>
     cluster.replicas.flatMap(({ process }) => process.running?.status().rules ?? []);
@@ -67,7 +74,13 @@ export function prepareRollingUpgrade(cluster: SimCluster) {
     },
 
     hasNewRules: (): boolean => adoptedRules().includes(latestRules),
+
+    newRulesPosition: (): number => newRulesPosition,
   };
 }
+
+const bringsNewRules = (command: Command): boolean =>
+  (command.kind === "adopt-rules" && command.version === latestRules) ||
+  (command.kind === "found" && command.rules === latestRules);
 
 const isOld = (machine: Machine): boolean => olderRulesByMachine.has(machine);

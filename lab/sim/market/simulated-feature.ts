@@ -58,6 +58,11 @@ export interface SimulationContext<Situation extends string> {
    * does nothing once the run has stopped injecting faults.
    */
   readonly nemesis: Nemesis;
+  /**
+   * The log position from which the market has the newest rules. It is 0 in a run without a rolling upgrade, and
+   * infinite until a replica has applied their adoption.
+   */
+  readonly newRulesPosition: () => number;
   readonly reached: (situation: Situation) => void;
 }
 

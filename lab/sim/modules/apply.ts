@@ -17,15 +17,18 @@ type EntryWatcher = (
   items: readonly Item[],
 ) => void;
 
-let watcher: EntryWatcher | undefined;
+const watchers = new Set<EntryWatcher>();
 
-export function watchEntries(next: EntryWatcher | undefined): void {
-  watcher = next;
+/** Adds a watcher. `undefined` removes all of them. */
+export function watchEntries(watcher: EntryWatcher | undefined): void {
+  if (watcher === undefined) watchers.clear();
+  else watchers.add(watcher);
 }
 
 export const applyBatch: typeof applyUnwatched = (schema, market, batch, stored) => {
   const first = market.position + 1;
   const result = applyUnwatched(schema, market, batch, stored);
-  watcher?.(batch.commands as readonly Command[], first, market.time, market.items);
+  for (const watcher of watchers)
+    watcher(batch.commands as readonly Command[], first, market.time, market.items);
   return result;
 };
