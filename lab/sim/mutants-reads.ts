@@ -128,38 +128,38 @@ export const readMutants: MutantTable = {
     "claimed-reply-sent": {
       rule: "a prepared reply is not sent while its item is claimed",
       file: "processes/frontend/reads/cached-replies.ts",
-      from: " && !leased.isClaimed(slot)",
+      from: " && !leased.isAnnounced(slot)",
       to: "",
     },
     "claimed-item-read-from-the-cache": {
       rule: "a read of a claimed item waits for the end of the claim",
       file: "processes/frontend/cache/leased-reads.ts",
-      from: "if (slot !== undefined && !this.isClaimed(slot)) {",
+      from: "if (slot !== undefined && !this.isAnnounced(slot)) {",
       to: "if (slot !== undefined) {",
     },
     "claimed-item-refilled": {
       rule: "a value that arrives while its item is claimed answers no read that began after the claim",
       file: "processes/frontend/cache/leased-reads.ts",
-      from: "if (read.claim === 0 || this.#isUnaffectedByClaims(content))",
-      to: "if (read.claim >= 0)",
+      from: "if (read.announcement === 0 || this.#isUnaffectedByAnnouncements(content))",
+      to: "if (read.announcement >= 0)",
     },
     "claimed-page-read-from-the-cache": {
       rule: "a page is claimed with any item on it",
-      file: "processes/frontend/cache/claims.ts",
+      file: "processes/frontend/cache/announcements.ts",
       from: "return items.some(",
       to: "return items.slice(0, 1).some(",
     },
     "uncached-read-ignores-claims": {
       rule: "a read of a list or an order waits for the claims that were open when it began",
       file: "processes/frontend/cache/leased-reads.ts",
-      from: "this.#resumeAfterClaim(nowMs, this.#claims.newest, { resume, leaseLost });",
+      from: "this.#resumeAfterAnnouncement(nowMs, this.#announcements.newest, { resume, leaseLost });",
       to: "resume();",
     },
     "covered-beyond-the-claim": {
       rule: "an entry is covered only if all items of its write set are claimed",
       file: "processes/replica/lease-table.ts",
-      from: "toClaim?.every(",
-      to: "toClaim?.some(",
+      from: "toAnnounce?.every(",
+      to: "toAnnounce?.some(",
     },
     "covered-before-earlier-entries": {
       rule: "a covered entry is acknowledged only after all earlier ones",
@@ -170,8 +170,8 @@ export const readMutants: MutantTable = {
     "claim-ended-before-its-entry": {
       rule: "the end of a claim follows the invalidations that it covered",
       file: "processes/replica/lease-table.ts",
-      from: "held.claims.through = number;",
-      to: "link.send(serviceFrames.claimsEnd, { session, through: number });",
+      from: "held.announcements.through = number;",
+      to: "link.send(serviceFrames.announcementsEnd, { session, through: number });",
     },
   }),
   "barrier-of-a-read-ignored": {

@@ -15,7 +15,7 @@ import { latestRules, rulesOf } from "../../src/app/schema.ts";
 import { marketFileBytesMax } from "../../src/cli/startup/market-choice.ts";
 import { itemsPerBuyerMax } from "../../src/features/access/buyer-holds.ts";
 import { apiKeysMax } from "../../src/features/access/tables.ts";
-import { customerRules } from "../../src/features/customers/purchases.ts";
+import { customerRules } from "../../src/features/customers/limit-counts.ts";
 import { refusedPaymentsMax } from "../../src/features/holds/payment-outcomes.ts";
 import { holdRequestLimits, holdRules } from "../../src/features/holds/requests.ts";
 import { importRules } from "../../src/features/imports/rules.ts";

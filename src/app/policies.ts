@@ -17,7 +17,7 @@
  *    require a customer). It also checks that totals, volumes, parts and the number of tracked customers stay in range
  *    (`checkAndAllocateLines` in features/orders/place-order.ts).
  * 5. The policies see the result from right to left, and some write rows. For example, `saleAdmission` marks the ticket
- *    as used, `buyerLimits` deducts from the buyer's allowed hold time, and `reduceEntriesOnPurchase` removes entries
+ *    as used, `buyerLimits` deducts from the buyer's allowed hold time, and `reduceEntriesOnOrder` removes entries
  *    from waiting lists.
  * 6. If the command has freed units, `onStockReleased` runs.
  *
@@ -56,7 +56,7 @@ import {
   waitingListPriorityOnChange,
   waitingListPriorityOnExchange,
 } from "../features/waiting-lists/policies.ts";
-import { reduceEntriesOnPurchase } from "../features/waiting-lists/removal.ts";
+import { reduceEntriesOnOrder } from "../features/waiting-lists/removal.ts";
 import { requeueWithdrawnOffer } from "../features/waiting-lists/withdrawal.ts";
 import {
   saleAdmission,
@@ -83,7 +83,7 @@ export type MarketPolicies = PolicyTable<KernelCommand | OneOf<(typeof features)
 export const policies = {
   commands: {
     // Commands about orders, each with its list of policies.
-    place: [refuseHiddenOrderPolicy, waitingListPriority, saleAdmission, reduceEntriesOnPurchase],
+    place: [refuseHiddenOrderPolicy, waitingListPriority, saleAdmission, reduceEntriesOnOrder],
     cancel: [refuseChangedOrder],
     "return-units": [refuseChangedOrder],
     exchange: [
@@ -92,7 +92,7 @@ export const policies = {
       exchangeForOffer,
       waitingListPriorityOnExchange,
       saleAdmissionOnExchange,
-      reduceEntriesOnPurchase,
+      reduceEntriesOnOrder,
     ],
     refund: [refuseChangedOrder],
     "reverse-refund": [refuseChangedOrder],
@@ -126,13 +126,13 @@ export const policies = {
     ],
     "extend-hold": [noOfferExtensionPolicy, buyerHoldExtensionPolicy],
     "annotate-hold": [holdOwnerOnlyPolicy],
-    "confirm-hold": [holdOwnerOnlyPolicy, reduceEntriesOnPurchase],
+    "confirm-hold": [holdOwnerOnlyPolicy, reduceEntriesOnOrder],
     "release-hold": [holdOwnerOnlyPolicy, requeueWithdrawnOffer],
     "settle-hold": [
       holdOwnerOnlyPolicy,
       checkBeforeLatePayment(checkLatePaymentAgainstWaitingLists),
       checkBeforeLatePayment(checkLatePaymentAgainstQueues),
-      reduceEntriesOnPurchase,
+      reduceEntriesOnOrder,
     ],
     "keep-refund": [dropRefundedEntry],
     "keep-shipped-hold": [],

@@ -20,7 +20,7 @@ import {
   waitingListPriorityOnChange,
   waitingListPriorityOnExchange,
 } from "../features/waiting-lists/policies.ts";
-import { reduceEntriesOnPurchase } from "../features/waiting-lists/removal.ts";
+import { reduceEntriesOnOrder } from "../features/waiting-lists/removal.ts";
 import { holdOffered } from "../features/waiting-lists/replies.ts";
 import {
   saleAdmission,
@@ -104,10 +104,10 @@ const orderCoverage: EntryForEachPolicy<Commands["place"], "confirm-hold" | "set
     exchange: saleAdmissionOnExchange,
   },
   {
-    policy: reduceEntriesOnPurchase,
-    "confirm-hold": reduceEntriesOnPurchase,
-    "settle-hold": reduceEntriesOnPurchase,
-    exchange: reduceEntriesOnPurchase,
+    policy: reduceEntriesOnOrder,
+    "confirm-hold": reduceEntriesOnOrder,
+    "settle-hold": reduceEntriesOnOrder,
+    exchange: reduceEntriesOnOrder,
   },
 ];
 
@@ -118,9 +118,9 @@ const confirmationCoverage: EntryForEachPolicy<Commands["confirm-hold"], "settle
     exchange: "`exchangeForOffer` requires that the offer and the order have the same customer.",
   },
   {
-    policy: reduceEntriesOnPurchase,
-    "settle-hold": reduceEntriesOnPurchase,
-    exchange: reduceEntriesOnPurchase,
+    policy: reduceEntriesOnOrder,
+    "settle-hold": reduceEntriesOnOrder,
+    exchange: reduceEntriesOnOrder,
   },
 ];
 

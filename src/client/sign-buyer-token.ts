@@ -45,12 +45,12 @@ export async function signBuyerToken({
 }
 
 /** A JWT with HS256, in the compact form of RFC 7515, section 7.1. */
-async function signJwt(secret: string, keyId: string, claims: object): Promise<string> {
+async function signJwt(secret: string, keyId: string, payload: object): Promise<string> {
   // Ask Node only for a global that is missing, as both are under jsdom. In Next.js's edge runtime,
   // `getBuiltinModule` exists, but throws.
   const subtle = globalThis.crypto?.subtle ?? process.getBuiltinModule("node:crypto").subtle;
   const utf8 = new (globalThis.TextEncoder ?? process.getBuiltinModule("node:util").TextEncoder)();
-  const content = [{ alg: "HS256", kid: keyId }, claims]
+  const content = [{ alg: "HS256", kid: keyId }, payload]
     .map((part) => base64url(utf8.encode(JSON.stringify(part))))
     .join(".");
   const key = await subtle.importKey("raw", utf8.encode(secret), { name: "HMAC", hash: "SHA-256" }, false, [

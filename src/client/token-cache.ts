@@ -58,9 +58,9 @@ export class TokenCache {
 
 /** The `exp` of a JWT in Unix milliseconds; `NaN` for any other token. */
 function tokenExpiryMs(token: string): number {
-  const [, claims = ""] = token.split(".");
+  const [, payload = ""] = token.split(".");
   try {
-    const { exp } = JSON.parse(atob(claims.replaceAll("-", "+").replaceAll("_", "/"))) as { exp?: unknown };
+    const { exp } = JSON.parse(atob(payload.replaceAll("-", "+").replaceAll("_", "/"))) as { exp?: unknown };
     return Number(exp) * 1_000;
   } catch {
     return Number.NaN;

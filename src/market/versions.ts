@@ -24,7 +24,7 @@ export const journalSince = 4;
 /**
  * From this version:
  * - Customers are compared by their normalised names.
- * - The per-customer purchase counts of ended sales are evicted to make room for new ones.
+ * - The per-customer limit counts of ended sales are evicted to make room for new ones.
  * - If the leader's clock is set back by 30 seconds or more, the market's time goes back too.
  */
 export const customerKeysSince = 5;

@@ -8,7 +8,7 @@
  * client can have seen. All messages use one connection and stay in order: a grant precedes the invalidations of its
  * session, and the session ends with the connection.
  *
- * A front-end can give its acknowledgement in advance, by sending a `claim` that lists the items that it is about to
+ * A front-end can give its acknowledgement in advance, by sending an `announcement` that lists the items that it is about to
  * order.
  */
 import { type Codec, type CodecValue, choice, listUntilEnd, record, string, varint } from "../lib/codec.ts";
@@ -123,24 +123,24 @@ export const acknowledgement = frame(
 );
 export type Acknowledgement = CodecValue<typeof acknowledgement>;
 
-export const claimLimits = {
+export const announcementLimits = {
   /**
-   * The most items in one claim. A front-end sends a claim with its commands, to acknowledge in advance the cache
-   * invalidations that they will cause. Commands that name more items are sent without a claim.
+   * The most items in one announcement. A front-end sends an announcement with its commands, to acknowledge in advance the
+   * cache invalidations that they will cause. Commands that name more items are sent without an announcement.
    */
-  itemsPerClaim: 1_024,
+  itemsPerAnnouncement: 1_024,
   /**
-   * The maximum total number of items in a lease session's open claims. If it is exceeded, the leader ends all those
-   * claims at once.
+   * The maximum total number of items in a lease session's open announcements. If it is exceeded, the leader ends all those
+   * announcements at once.
    */
   itemsPerSession: 8_192,
 } as const;
 
 /**
- * Encodes an item that a front-end lists in a `claim` message, by the item's id or by a string key; see
- * market/items/claimed-items.ts.
+ * Encodes an item that a front-end lists in an `announcement` message, by the item's id or by a string key; see
+ * market/items/announced-items.ts.
  */
-const claimKeyCodec: Codec<ItemId | string> = {
+const announcementKeyCodec: Codec<ItemId | string> = {
   write: (body, key) => {
     body.u8(typeof key === "string" ? 1 : 0);
     if (typeof key === "string") string.write(body, key);
@@ -152,34 +152,34 @@ const claimKeyCodec: Codec<ItemId | string> = {
 /**
  * Front-end → leader: acknowledges the invalidations of the listed items in advance, to save a round trip. The
  * front-end sends it before the commands that change those items, and promises not to answer new reads of them from its
- * cache until the claim ends.
+ * cache until the announcement ends.
  *
- * The leader then needs no acknowledgement for an entry that changes only claimed items, whoever submitted its
+ * The leader then needs no acknowledgement for an entry that changes only announced items, whoever submitted its
  * commands. Such an entry is called *covered*.
  */
-export const claim = frame(
+export const announcement = frame(
   80,
   record("a message", {
     session: varint(),
     /**
-     * The sequence number of this claim (an advance acknowledgement of invalidations). Later claims have higher
+     * The sequence number of this announcement (an advance acknowledgement of invalidations). Later announcements have higher
      * numbers.
      */
     number: varint(),
-    keys: listUntilEnd(claimKeyCodec),
+    keys: listUntilEnd(announcementKeyCodec),
   }),
 );
-export type Claim = CodecValue<typeof claim>;
+export type Announcement = CodecValue<typeof announcement>;
 
 /**
  * Leader → front-end: an invalidation that needs no acknowledgement. The front-end has already acknowledged it in
- * advance, by sending a `claim` for all items that the entry changes.
+ * advance, by sending an `announcement` for all items that the entry changes.
  */
 export const preAcknowledgedInvalidation = frame(81, invalidationCodec);
 
 /**
- * Leader → front-end: the front-end's claims (invalidations acknowledged in advance) with numbers up to `through` have
- * ended. The leader sends this after all invalidations that relied on those claims, and before the next lease grant.
+ * Leader → front-end: the front-end's announcements (invalidations acknowledged in advance) with numbers up to `through` have
+ * ended. The leader sends this after all invalidations that relied on those announcements, and before the next lease grant.
  */
-export const claimsEnd = frame(82, record("a message", { session: varint(), through: varint() }));
-export type ClaimsEnd = CodecValue<typeof claimsEnd>;
+export const announcementsEnd = frame(82, record("a message", { session: varint(), through: varint() }));
+export type AnnouncementsEnd = CodecValue<typeof announcementsEnd>;

@@ -168,7 +168,7 @@ export type ReplicaState = Exclude<StateChange["state"], "pre-candidate">;
  * - `claim`: yes, and at once, because its newly started host cannot reach the leader.
  * - `fit`: yes.
  * - `last-resort`: only if no other replica leads. This applies if another replica is reachable from more hosts, or if
- *   this replica's host is draining, or has lost the lead to a claim.
+ *   this replica's host is draining, or has lost the lead to a takeover.
  * - `unfit`: never, for example because its host's clock is wrong.
  */
 export type LeaderFitness = "claim" | "fit" | "last-resort" | "unfit";

@@ -12,8 +12,8 @@ import { type Position, position, type ReplicaId, replicaId, type Term } from ".
 import { appliedChange, awaitedPosition, awaitedPositionRequest, feedItems, followRequest } from "./feed.ts";
 import {
   acknowledgement,
-  claim,
-  claimsEnd,
+  announcement,
+  announcementsEnd,
   invalidation,
   leaseEnd,
   leaseGrant,
@@ -195,9 +195,9 @@ export const serviceFrames = {
   surrender,
   invalidation,
   acknowledgement,
-  claim,
+  announcement,
   coveredInvalidation: preAcknowledgedInvalidation,
-  claimsEnd,
+  announcementsEnd,
   follow: followRequest,
   reportAwaited: awaitedPositionRequest,
   awaited: awaitedPosition,

@@ -3,7 +3,7 @@
  * from a model of what the shopkeeper would expect.
  */
 import { isDeepStrictEqual } from "node:util";
-import { decideDrySale, isSale, type SaleCommand } from "../../src/app/dry-sale.ts";
+import { decideDryOrder, makesOrder, type NewOrderCommand } from "../../src/app/dry-order.ts";
 import { at, idempotencyKeyId } from "../../src/app/fixture.test-support.ts";
 import {
   apply,
@@ -78,9 +78,9 @@ export function playHistory(seed: number, rules: number): History {
   const outcomes: CommandOutcome[] = [];
   const faults: string[] = [];
 
-  function dryRun(command: SaleCommand): Decision {
+  function dryRun(command: NewOrderCommand): Decision {
     const before = structuredClone(marketState(market));
-    const { reply } = decideDrySale(market, command, stored);
+    const { reply } = decideDryOrder(market, command, stored);
     if (!isDeepStrictEqual(structuredClone(marketState(market)), before))
       faults.push("a dry run changed the market");
     return reply;
@@ -100,7 +100,7 @@ export function playHistory(seed: number, rules: number): History {
     // send.
     const command = decodeCommand(encodeCommand(drawn));
     if (kind === "tick") model.time = at + 1_000 * ++model.tick;
-    const dryReply = isSale(command) && rules >= recordedFactsSince ? dryRun(command) : undefined;
+    const dryReply = makesOrder(command) && rules >= recordedFactsSince ? dryRun(command) : undefined;
     const { replies, rows } = apply(market, { at: model.time, commands: [command] }, stored);
     stored.remember(rows);
     model.position = market.position;

@@ -8,7 +8,7 @@ import { replaceCode } from "./replace-code.test-support.ts";
 /**
  * The place in the order code where the bug is inserted. The pattern matches both the sources and the built bundles.
  */
-const injectionPoint = /if \(side === "buy"\) countPurchases\(/;
+const injectionPoint = /if \(side === "buy"\) countTowardsLimits\(/;
 const injectedCode = 'if (arguments[1].reference === "poison") throw new TypeError("a planted bug"); $&';
 
 registerHooks({

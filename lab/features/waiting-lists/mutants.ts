@@ -17,7 +17,7 @@ export const mutants: MutantTable = requiring("needsScarceGoods", {
   "offer-not-counted-for-limits": {
     rule: "an offer counts towards its customer's limit",
     file: "features/waiting-lists/offers.ts",
-    from: "countPurchases(transaction, lines, row.customer, 1, market.position);",
+    from: "countTowardsLimits(transaction, lines, row.customer, 1, market.position);",
     to: "",
   },
   "buyers-overtake-the-list": {

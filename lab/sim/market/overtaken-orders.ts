@@ -1,6 +1,6 @@
 /**
  * A scenario that catches stale reads from a front-end's cache. When a front-end forwards an order, it acknowledges the
- * resulting cache invalidation in advance (a *claim*; see docs/internals/caches.md). From then on it must not answer from
+ * resulting cache invalidation in advance (an *announcement*; see docs/internals/caches.md). From then on it must not answer from
  * its cache for that item.
  *
  * Here the leader's messages to that front-end are delayed, but not so long that it loses its lease. A client sees the

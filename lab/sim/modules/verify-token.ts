@@ -16,6 +16,6 @@ export async function verifyToken(
   const [head = "", body = "", signature] = token.split(".");
   if (signature !== createHmac("sha256", secret).update(`${head}.${body}`).digest("base64url"))
     return "is not signed with the secret of the key in its kid";
-  const claims: { readonly exp: number } = JSON.parse(Buffer.from(body, "base64url").toString());
-  return claims.exp * 1_000 <= nowMs ? "has expired" : claims;
+  const payload: { readonly exp: number } = JSON.parse(Buffer.from(body, "base64url").toString());
+  return payload.exp * 1_000 <= nowMs ? "has expired" : payload;
 }

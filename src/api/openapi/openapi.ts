@@ -266,8 +266,8 @@ const introduction =
 function describeDialects(dialect: Dialect | undefined): string {
   const all = `A market that is started with \`--dialect NAME\` (${dialectNames.join(", ")}) also answers the clients of a published system, at the paths that they use. The whole API is then under \`/api\`.`;
   if (dialect === undefined) return all;
-  const claimed = Object.keys(dialect.answers).map((request) => `\`${request}\``);
-  return `${all} This market does: outside \`/api\` it answers as that system did to ${claimed.join(", ")}.`;
+  const answered = Object.keys(dialect.answers).map((request) => `\`${request}\``);
+  return `${all} This market does: outside \`/api\` it answers as that system did to ${answered.join(", ")}.`;
 }
 
 /** The text of `GET /openapi.json`. */

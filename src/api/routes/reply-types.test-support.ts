@@ -10,7 +10,7 @@ import type { holdForApi } from "../../features/holds/replies.ts";
 import type { AnyChange, ChangeKind, RenderedChange } from "../../market/changes/change.ts";
 import type { RawJson } from "../../market/changes/presentation.ts";
 import type { itemForApi } from "../../market/changes/shown-item.ts";
-import type { Attribution, movementForApi } from "../http/pages/render-change-page.ts";
+import type { Attribution, stockMovementForApi } from "../http/pages/render-change-page.ts";
 import type { actorReply } from "../http/schemas/actor-reply.ts";
 import type { Entries, ValuesOf } from "../http/schemas/reader.ts";
 import type { stockMovementsReply } from "../openapi/openapi.ts";
@@ -78,7 +78,9 @@ export type CheckedReplies = [
   None<Mismatches<ReturnType<typeof holdForApi>, InferOutput<typeof holdReply>, "hold">>,
   None<Mismatches<ReturnType<typeof itemForApi>, InferOutput<typeof itemReply>, "item">>,
   None<ChangeMismatches<JournalChangeKind["show"]>>,
-  None<Mismatches<ReturnType<typeof movementForApi>[], InferOutput<typeof stockMovementsReply>, "stock">>,
+  None<
+    Mismatches<ReturnType<typeof stockMovementForApi>[], InferOutput<typeof stockMovementsReply>, "stock">
+  >,
   None<Mismatches<NonNullable<Attribution["by"]>, InferOutput<typeof actorReply>, "by">>,
 ];
 

@@ -1,6 +1,6 @@
 /**
  * The checks of the `doctor` subcommand, as pure functions of the data that it has gathered (`DoctorFacts`). They
- * report the current problems in the cluster status, and also risks that would matter only during a sale. A check with
+ * report the current problems in the cluster status, and also risks that would matter only during a load peak. A check with
  * a matching alert in docs/alerts.yml uses that alert's threshold.
  */
 
@@ -79,7 +79,7 @@ const thresholds = {
   /** Warn if the 99th percentile of log write latency exceeds this. Checked only after at least `writes` writes. */
   writeSeconds: 0.1,
   writes: 1_000,
-  purchaseCounts: 950_000,
+  limitCounts: 950_000,
 } as const;
 
 /** Returns all samples of a metric, each with the name of its process and a description of its host for messages. */
@@ -375,9 +375,9 @@ const checkOpenFilesLimit: Check = (facts) =>
       },
     }));
 
-const checkPurchaseTableCapacity: Check = (facts) =>
+const checkLimitCountCapacity: Check = (facts) =>
   gaugeSamples(facts, "bazaar_purchase_counts")
-    .filter(({ value }) => value > thresholds.purchaseCounts)
+    .filter(({ value }) => value > thresholds.limitCounts)
     .map(() => ({
       topic: "limits",
       severity: "warning",
@@ -416,7 +416,7 @@ const checks: readonly Check[] = [
     checkArchiveDisk,
     checkArchiveSpace,
     checkOpenFilesLimit,
-    checkPurchaseTableCapacity,
+    checkLimitCountCapacity,
     checkWebhooks,
     checkPublicSalesFigures,
     checkVisibleRetiredItems,

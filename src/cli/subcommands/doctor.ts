@@ -37,7 +37,7 @@ import { shopPaths } from "../new-shop/shop-files.ts";
 /** The timeout for API requests. It is needed because a paused front-end accepts the connection, but never answers. */
 const replyTimeoutMs = 10_000;
 
-/** Lists are read only up to this length, because `doctor` may run during a sale. */
+/** Lists are read only up to this length, because `doctor` may run during a load peak. */
 const listedRowsMax = 10_000;
 
 type Api = components["schemas"];

@@ -43,7 +43,7 @@ const keyChange = <const Kind extends string>(kind: Kind, code: number) =>
     code,
     fields: { key: record("a key", publicKeyFields) },
     personal: undefined,
-    movements: () => [],
+    stockMovements: () => [],
     show: ({ key }) => ({ number: key.id, details: { key: keyForApi(key) } }),
   });
 
@@ -55,7 +55,7 @@ export const accessChanged = change({
   code: 14,
   fields: { access: accessRow },
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ access }) => ({ number: 0, details: { access: accessForApi(access) } }),
 });
 

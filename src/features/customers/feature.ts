@@ -16,12 +16,12 @@ import { balancesSince, connectorsSince, journalSince, safeDefaultsSince } from 
 import { forgetCustomer } from "./forget-customer.ts";
 import {
   customerRules,
-  evictCountsOfEndedSales,
-  mergePurchases,
-  productPurchasesTable,
-  purchaseRowCount,
-  purchasesTable,
-} from "./purchases.ts";
+  evictUnneededLimitCounts,
+  itemLimitCountsTable,
+  limitCountRows,
+  mergeLimitCounts,
+  productLimitCountsTable,
+} from "./limit-counts.ts";
 import { customerSubcommands } from "./subcommands.ts";
 import { ordersUnfinished } from "./unfinished-orders.ts";
 
@@ -78,14 +78,14 @@ const forgetCustomerCommand = command({
 export const customers = {
   name: "customers",
   rules: customerRules,
-  tables: [purchasesTable, productPurchasesTable],
+  tables: [itemLimitCountsTable, productLimitCountsTable],
   commands: [forgetCustomerCommand],
   queries: [],
   subcommands: customerSubcommands,
-  tick: { changes: [], affects: affectsNoItems, run: evictCountsOfEndedSales },
+  tick: { changes: [], affects: affectsNoItems, run: evictUnneededLimitCounts },
   adopted(transaction, rules) {
     const [before, now] = [customerRules.of({ rules }), customerRules.of(transaction.market)];
-    if (now.comparesCustomerKeys && !before.comparesCustomerKeys) mergePurchases(transaction);
+    if (now.comparesCustomerKeys && !before.comparesCustomerKeys) mergeLimitCounts(transaction);
   },
   rewind: {
     repeat(market, later, fork?) {
@@ -105,7 +105,7 @@ export const customers = {
   gauges: {
     bazaar_purchase_counts: {
       help: "To enforce maxPerCustomer, Bazaar keeps a count of the units that each customer has taken of each limited item or product. This metric is the number of those counts.",
-      of: purchaseRowCount,
+      of: limitCountRows,
     },
   },
 } as const satisfies Feature;

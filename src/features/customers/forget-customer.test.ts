@@ -6,7 +6,7 @@ import { formatHash } from "../../lib/hash128.ts";
 import { orderNumber, position } from "../../lib/units.ts";
 import { counters, rowsOf } from "../../market/state/market.ts";
 import { holdsTable } from "../holds/tables.ts";
-import { purchasesTable } from "./purchases.ts";
+import { itemLimitCountsTable } from "./limit-counts.ts";
 
 const lamp = { kind: "name", name: "Lamp" } as const;
 const hold = { ticks: 9, ticksMax: 9, unitsMax: 9 } as const;
@@ -40,7 +40,7 @@ test("erasing a customer removes their name from orders, holds and purchase coun
 
   const texts = JSON.stringify([
     rowsOf(shop.market, holdsTable).all(),
-    rowsOf(shop.market, purchasesTable).all(),
+    rowsOf(shop.market, itemLimitCountsTable).all(),
   ]);
   assert.doesNotMatch(texts, /Ann/);
   assert.match(texts, /Bob/);
@@ -73,7 +73,7 @@ test("after a customer is partly erased, cancelling their remaining order does n
   };
   shop.runOne(forget(0));
   shop.runOne({ kind: "cancel", id: requestIdInSession(3), order: orderNumber(1) });
-  assert.equal(rowsOf(shop.market, purchasesTable).size, 0);
+  assert.equal(rowsOf(shop.market, itemLimitCountsTable).size, 0);
   assert.equal(shop.runOne(buy(4, 4)).kind, "refused");
   shop.runOne(forget(1));
   assert.equal(formatHash(counters(shop.market).hash), shop.recomputedHash());

@@ -35,7 +35,7 @@ import {
 } from "../../market/state/transaction.ts";
 import type { Table } from "../../market/tables/table.ts";
 import { recordedFactsSince } from "../../market/versions.ts";
-import { customerId, customerRules, resetPurchases } from "./purchases.ts";
+import { customerId, customerRules, resetLimitCounts } from "./limit-counts.ts";
 import {
   findRefusedHolds,
   findUnfinishedOrders,
@@ -152,7 +152,7 @@ export function forgetCustomer(
     eraseFromJournal(transaction, row, eraseFromJournalRow(schema, row, found));
     changes.push(position);
   }
-  if (!listed) resetPurchases(transaction, id);
+  if (!listed) resetLimitCounts(transaction, id);
   if (orders.length + rows.size > 0)
     recordChange(transaction, customerErased, erasureFields({ orders, rows, changes }));
   return undefined;

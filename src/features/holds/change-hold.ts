@@ -13,7 +13,7 @@ import { putRow, recordChange, type Transaction } from "../../market/state/trans
 import { moveLine } from "../../market/stock/ledger.ts";
 import { joinLines, linePartsOf, type OrderLine, sliceLine } from "../../market/tables/order-line.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { countPurchases } from "../customers/purchases.ts";
+import { countTowardsLimits } from "../customers/limit-counts.ts";
 import { checkRemainingLines } from "../orders/check-terms-of-sale.ts";
 import { type LineRequest, orderRules, type Sourcing } from "../orders/order-request.ts";
 import { checkAndAllocateLines, totalPriceOf } from "../orders/place-order.ts";
@@ -35,7 +35,7 @@ import {
   holdSizeInLines,
   holdsTable,
   holdVersion,
-  purchasesCountedAt,
+  limitsCountedAt,
 } from "./tables.ts";
 
 type Refusal =
@@ -68,7 +68,7 @@ export function changeHold(
     return { reason: "hold-too-large", requested, available: request.unitsMax };
   const expires = wanted.length === 0 ? hold.expires : expiryAfterAdding(market, hold, request.ticksMax);
   if (typeof expires !== "number") return expires;
-  const basket = { kept, dropped, since: purchasesCountedAt(hold) };
+  const basket = { kept, dropped, since: limitsCountedAt(hold) };
   const sourcing = sourcingForAddedUnits(market, hold, kept);
   const added = checkAndAllocateLines(
     market,
@@ -96,10 +96,10 @@ export function changeHold(
   if (tooLarge !== undefined) return tooLarge;
   for (const line of dropped) moveLine(transaction, line, "held", "free");
   for (const line of added) moveLine(transaction, line, "free", "held");
-  // Update the customer's purchase counts by removing all old lines and adding all new ones. Counting only the
+  // Update the customer's limit counts by removing all old lines and adding all new ones. Counting only the
   // difference would be wrong if a purchase limit was set after the hold was made.
-  countPurchases(transaction, hold.lines, hold.customer, -1, basket.since);
-  countPurchases(transaction, lines, hold.customer, 1, market.position);
+  countTowardsLimits(transaction, hold.lines, hold.customer, -1, basket.since);
+  countTowardsLimits(transaction, lines, hold.customer, 1, market.position);
   const changed: HoldRow = {
     ...hold,
     shape: lines.length === 1 ? hold.shape : "lines",

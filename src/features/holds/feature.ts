@@ -125,7 +125,7 @@ const holdCommand = command({
     addLineItemsToWriteSet(request, writeSet);
     writeSet.forecast.shortestTimer = Math.min(writeSet.forecast.shortestTimer, request.ticks);
   },
-  claims: ({ lines }) => lines.map(({ item }) => item),
+  announcedItems: ({ lines }) => lines.map(({ item }) => item),
   work: orderWork,
   workIn: estimateAllocationWork,
   replies: [holdReply],

@@ -28,7 +28,7 @@ export const paymentDoubted = keyedByHold(
     code: 163,
     fields: { hold: holdWithPayment },
     personal: "hold",
-    movements: () => [],
+    stockMovements: () => [],
     show(shown, renderer) {
       const { number, details } = renderHoldChange(shown, renderer);
       return { number, details: { ...details, reference: shown.hold.payment ?? "" } };

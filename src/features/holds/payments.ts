@@ -21,7 +21,7 @@ import { minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { salesSince } from "../../market/versions.ts";
-import { countPurchases } from "../customers/purchases.ts";
+import { countTowardsLimits } from "../customers/limit-counts.ts";
 import { checkAndAllocateLines } from "../orders/place-order.ts";
 import { invalidAdjustments, placedReply, shippedBeforeRestore } from "../orders/replies.ts";
 import { addOrderFromHold, checkConfirmation, holdChangedRefusal } from "./confirmation.ts";
@@ -188,7 +188,7 @@ function retakeEndedHold(
   }
   const lines = selected.map((line, i) => ({ ...line, priceMinor: hold.lines[i]?.priceMinor ?? 0 }));
   for (const line of lines) moveLineAndAddVolume(transaction, line, "free", "customers");
-  countPurchases(transaction, lines, hold.customer, 1, market.position);
+  countTowardsLimits(transaction, lines, hold.customer, 1, market.position);
   const placed = addOrderFromHold(transaction, hold, request, lines);
   storeEndedHold(transaction, holdRetaken, {
     ...markSettled(hold, reference),

@@ -36,7 +36,7 @@ export const refundDue = keyedByHold(
     fields: { hold: holdRow },
     personal: "hold",
     refusedHold: ({ hold }) => (hold.reference === undefined ? undefined : hold.hold),
-    movements: () => [],
+    stockMovements: () => [],
     show(shown, renderer) {
       const { number, details } = renderHoldChange(shown, renderer);
       return { number, details: { ...details, cause: shown.hold.marks?.refundCause ?? "" } };
@@ -69,7 +69,7 @@ export const paymentRefused = keyedByHold(
     fields: { hold: holdWithPayment },
     personal: "hold",
     refusedHold: ({ hold }) => (hold.payment === undefined ? undefined : hold.hold),
-    movements: () => [],
+    stockMovements: () => [],
     show(shown, renderer) {
       const { number, details } = renderHoldChange(shown, renderer);
       const { payment: reference = "", marks } = shown.hold;

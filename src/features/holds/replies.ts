@@ -9,7 +9,7 @@ import type { Renderer } from "../../market/changes/renderer.ts";
 import type { StockMovement } from "../../market/items/item-stock.ts";
 import { extendedRefusal, refusal, reply } from "../../market/state/reply.ts";
 import { quantityRefusalFields } from "../../market/stock/stock-refusals.ts";
-import { lineMovements, orderLines } from "../../market/tables/order-line.ts";
+import { lineStockMovements, orderLines } from "../../market/tables/order-line.ts";
 import { text } from "../../market/values/field-codecs.ts";
 import { metadataForApi } from "../../market/values/metadata.ts";
 import { type HoldRow, heldUntil, holdRow, holdVersion } from "./tables.ts";
@@ -62,7 +62,7 @@ export const defineHoldChange = <const Kind extends string>(kind: Kind, code: nu
     code,
     fields: { hold: holdRow },
     personal: "hold",
-    movements: ({ hold }) => (sign === 0 ? [] : lineMovements(hold.lines, -sign, sign)),
+    stockMovements: ({ hold }) => (sign === 0 ? [] : lineStockMovements(hold.lines, -sign, sign)),
     show: renderHoldChange,
     confirmedHold: ({ hold }) => (hold.end?.how === "confirmed" ? formatHash(hold.hold) : undefined),
   });
@@ -73,13 +73,13 @@ export const holdRevisedChange = change({
   code: 53,
   fields: { hold: holdRow, before: orderLines },
   personal: "hold",
-  movements: ({ hold, before }) =>
-    netMovements([...lineMovements(before, 1, -1), ...lineMovements(hold.lines, -1, 1)]),
+  stockMovements: ({ hold, before }) =>
+    netStockMovements([...lineStockMovements(before, 1, -1), ...lineStockMovements(hold.lines, -1, 1)]),
   show: renderHoldChange,
 });
 
 /** Sums the movements into one for each item and location whose stock has changed. */
-function netMovements(movements: readonly StockMovement[]): readonly StockMovement[] {
+function netStockMovements(movements: readonly StockMovement[]): readonly StockMovement[] {
   const sums = new Map<string, StockMovement>();
   for (const movement of movements) {
     const key = `${movement.id} ${movement.location ?? ""}`;

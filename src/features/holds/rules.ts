@@ -18,7 +18,7 @@ import { putRow, recordChange, removeRows, type Transaction } from "../../market
 import { moveLine, moveLineAndAddVolume } from "../../market/stock/ledger.ts";
 import type { unknownItem } from "../../market/stock/stock-refusals.ts";
 import type { Mutable, OrderRow } from "../../market/tables/rows.ts";
-import { countPurchases } from "../customers/purchases.ts";
+import { countTowardsLimits } from "../customers/limit-counts.ts";
 import { canonicalLocationChoice } from "../orders/allocate.ts";
 import type { PlacedDecision } from "../orders/place-order.ts";
 import { checkAndAllocateLines, copyReferenceAndCustomer, totalPriceOf } from "../orders/place-order.ts";
@@ -47,7 +47,7 @@ import {
 import { type extensionBody, type holdBody, holdRules } from "./requests.ts";
 import { type holdFilter, selectHolds } from "./select-holds.ts";
 import type { HoldEnd, HoldRow } from "./tables.ts";
-import { extraTickPerHold, heldUntil, holdSizeInLines, holdsTable, purchasesCountedAt } from "./tables.ts";
+import { extraTickPerHold, heldUntil, holdSizeInLines, holdsTable, limitsCountedAt } from "./tables.ts";
 import { itemReleasesTable, withCustomerMark } from "./voided-holds.ts";
 
 export interface HoldDecision {
@@ -80,7 +80,7 @@ export function makeHold(
   const selected = checkAndAllocateLines(market, "buy", request);
   if ("reason" in selected) return selected;
   for (const line of selected) moveLine(transaction, line, "free", "held");
-  countPurchases(transaction, selected, customer, 1, market.position);
+  countTowardsLimits(transaction, selected, customer, 1, market.position);
   const hold: Mutable<HoldRow> = {
     hold: request.hold,
     position: market.position,
@@ -133,13 +133,13 @@ export function sellHeldUnits(
 ): PlacedDecision {
   for (const line of hold.lines) moveLineAndAddVolume(transaction, line, "held", "customers");
   // Count the units towards any purchase limits that were set after the hold was made or last changed.
-  countPurchases(
+  countTowardsLimits(
     transaction,
     hold.lines,
     hold.customer,
     1,
     transaction.market.position,
-    purchasesCountedAt(hold),
+    limitsCountedAt(hold),
   );
   const placed = place();
   endHold(transaction, hold, "confirmed", placed.order);
@@ -257,7 +257,7 @@ export function expireHold(transaction: Transaction, hold: HoldRow): HoldRow {
 
 function freeHeldUnits(transaction: Transaction, hold: HoldRow): void {
   for (const line of hold.lines) moveLine(transaction, line, "held", "free");
-  countPurchases(transaction, hold.lines, hold.customer, -1, purchasesCountedAt(hold));
+  countTowardsLimits(transaction, hold.lines, hold.customer, -1, limitsCountedAt(hold));
 }
 
 function endHold(

@@ -134,8 +134,7 @@ export const holdVersion = ({ revision }: HoldRow): number => revision?.version 
  * Returns the position at which a hold's units were last counted towards its customer's purchase limits: the hold's
  * last edit, or else its creation.
  */
-export const purchasesCountedAt = ({ revision, position }: HoldRow): Position =>
-  revision?.position ?? position;
+export const limitsCountedAt = ({ revision, position }: HoldRow): Position => revision?.position ?? position;
 
 /**
  * Estimates how much memory a hold takes, measured in lines. It counts one line:

@@ -13,7 +13,7 @@ import { table } from "../../market/tables/table.ts";
 import { commandPosition } from "../../market/values/field-codecs.ts";
 import { recordedFactsSince } from "../../market/versions.ts";
 import { holdRules } from "./requests.ts";
-import { type HoldRow, holdsTable, purchasesCountedAt } from "./tables.ts";
+import { type HoldRow, holdsTable, limitsCountedAt } from "./tables.ts";
 
 /** When all holds of an item were last released. An item has at most one row. */
 export const itemReleasesTable = table({
@@ -29,7 +29,7 @@ function wasReleased(market: Market, hold: HoldRow): boolean {
   const releases = rowsOf(market, itemReleasesTable);
   return (
     hold.end?.how === "released" ||
-    linePartsOf(hold.lines).some(({ id }) => (releases.get(id)?.position ?? 0) > purchasesCountedAt(hold))
+    linePartsOf(hold.lines).some(({ id }) => (releases.get(id)?.position ?? 0) > limitsCountedAt(hold))
   );
 }
 

@@ -22,7 +22,7 @@ export const locationAdded = change({
   code: 51,
   fields: { location: locationRow },
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ location }) => ({ number: location.id, details: { location: locationForApi(location) } }),
 });
 

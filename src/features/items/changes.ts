@@ -10,7 +10,7 @@ import { itemRefusalFields, unknownLocation } from "../../market/stock/stock-ref
 import { type ItemRow, itemsTable } from "../../market/tables/rows.ts";
 import { existingItemId, itemName, text } from "../../market/values/field-codecs.ts";
 import { linkRefusals } from "./link-refusals.ts";
-import { stockChangeRefusals, stockChanges, stockMovements } from "./stock-changes.ts";
+import { stockChangeRefusals, stockChanges, toStockMovements } from "./stock-changes.ts";
 
 const renderItemChange = ({ item }: { readonly item: ItemRow }, renderer: Renderer) => ({
   number: item.id,
@@ -22,9 +22,9 @@ export const itemAdded = change({
   code: 1,
   fields: { item: itemsTable.row },
   personal: undefined,
-  movements({ item }) {
+  stockMovements({ item }) {
     const elsewhere = (item.places ?? []).map(({ location, quantity: delta }) => ({ location, delta }));
-    return [{ id: item.id, quantity: stockAt(item).quantity, held: 0 }, ...stockMovements(item, elsewhere)];
+    return [{ id: item.id, quantity: stockAt(item).quantity, held: 0 }, ...toStockMovements(item, elsewhere)];
   },
   show: renderItemChange,
 });
@@ -43,8 +43,8 @@ export const itemChanged = change({
   },
   personal: undefined,
   repricedItem: ({ item, formerPriceMinor }) => (formerPriceMinor === undefined ? undefined : item.id),
-  movements: ({ item, delta, stocks = [] }) =>
-    stockMovements(item, [{ location: defaultLocation, delta }, ...stocks]),
+  stockMovements: ({ item, delta, stocks = [] }) =>
+    toStockMovements(item, [{ location: defaultLocation, delta }, ...stocks]),
   show(changed, renderer) {
     const { number, details } = renderItemChange(changed, renderer);
     const { isCount, formerPriceMinor } = changed;
@@ -57,7 +57,7 @@ export const itemRestocked = change({
   code: 3,
   fields: { item: existingItemId, units: varint() },
   personal: undefined,
-  movements: ({ item, units }) => [{ id: item, quantity: units, held: 0 }],
+  stockMovements: ({ item, units }) => [{ id: item, quantity: units, held: 0 }],
   show: ({ item }) => ({ number: item }),
 });
 

@@ -20,7 +20,7 @@ import {
   findLocation,
   locationRow,
   locationsTable,
-  movementAt,
+  stockMovementAt,
 } from "../../market/stock/locations.ts";
 import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { existingItemId, itemName } from "../../market/values/field-codecs.ts";
@@ -90,8 +90,11 @@ const unitsTransferred = change({
   code: 52,
   fields: { transfer: transferRow },
   personal: undefined,
-  movements: ({ transfer: { from, to, lines } }) =>
-    lines.flatMap(({ id, quantity }) => [movementAt(id, from, -quantity), movementAt(id, to, quantity)]),
+  stockMovements: ({ transfer: { from, to, lines } }) =>
+    lines.flatMap(({ id, quantity }) => [
+      stockMovementAt(id, from, -quantity),
+      stockMovementAt(id, to, quantity),
+    ]),
   show: ({ transfer }) => ({ number: 0, details: { transfer: transferForApi(transfer) } }),
 });
 

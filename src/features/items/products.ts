@@ -26,7 +26,7 @@ import { changeLinks } from "../../market/stock/link-items.ts";
 import { foldName } from "../../market/values/names.ts";
 import { workPerTurn } from "../../market/values/work.ts";
 import { stockSince } from "../../market/versions.ts";
-import { movePurchases } from "../customers/purchases.ts";
+import { moveLimitCounts } from "../customers/limit-counts.ts";
 import { linkRules } from "./link-edit.ts";
 import { checkSalePeriod, periodReversed } from "./sale-period.ts";
 
@@ -57,7 +57,7 @@ export const productChanged = change({
   code: 50,
   fields: { product: productRow },
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ product }) => ({ number: 0, details: { product: productForApi(product) } }),
 });
 
@@ -89,7 +89,7 @@ export function changeProduct(
   }
   const found = findProduct(market, name);
   if (found === undefined) return undefined;
-  movePurchases(transaction, formerName, name);
+  moveLimitCounts(transaction, formerName, name);
   const product = { ...found, ...(name !== formerName && { formerName }) };
   recordChange(transaction, productChanged, { product });
   return product;

@@ -14,7 +14,7 @@ import { changeLinks, joinProduct, setComponents } from "../../market/stock/link
 import { findLocation } from "../../market/stock/locations.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { connectorsSince } from "../../market/versions.ts";
-import { deleteCountsOfEmptyProduct } from "../customers/purchases.ts";
+import { deleteCountsOfEmptyProduct } from "../customers/limit-counts.ts";
 import {
   type additionRefusals,
   type editRefusals,

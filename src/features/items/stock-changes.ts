@@ -14,7 +14,7 @@ import type { Item, Market } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { checkDefaultStockChange, maxStock, moveUnits } from "../../market/stock/ledger.ts";
-import { findLocation, type Location, movementAt } from "../../market/stock/locations.ts";
+import { findLocation, type Location, stockMovementAt } from "../../market/stock/locations.ts";
 import { noOwnStock, outOfRange, stockRefusals, unknownLocation } from "../../market/stock/stock-refusals.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { shelfRules } from "../orders/shipping-lines.ts";
@@ -89,9 +89,9 @@ export function changeStocks(transaction: Transaction, item: Item, changes: Stoc
 }
 
 /** Converts stock changes to movements for the change feed. `item` must already reflect the changes. */
-export const stockMovements = (item: ItemRow, changes: StockChanges): readonly StockMovement[] =>
+export const toStockMovements = (item: ItemRow, changes: StockChanges): readonly StockMovement[] =>
   changes
     .filter(({ delta }) => delta !== 0)
     .map(({ location: name, delta }) =>
-      movementAt(item.id, { name, sells: !stockAt(item, name).isAside }, delta),
+      stockMovementAt(item.id, { name, sells: !stockAt(item, name).isAside }, delta),
     );

@@ -19,7 +19,7 @@ import { loadOrderState, recordCancellation, recordEvent } from "../../market/st
 import { changeCommittedUnits, checkDefaultStockChange, moveLine } from "../../market/stock/ledger.ts";
 import type { outOfRange, stockRefusals } from "../../market/stock/stock-refusals.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
-import { countPurchases } from "../customers/purchases.ts";
+import { countTowardsLimits } from "../customers/limit-counts.ts";
 import { allocationField, orderRules } from "./order-request.ts";
 import type { missingOrCancelledRefusals, shippedUnitsRefusal } from "./replies.ts";
 import { type nothingToWriteOff, writeOff } from "./write-off.ts";
@@ -63,7 +63,7 @@ export function cancelOrder(
     if (order.side === "buy") moveLine(transaction, line, "customers", "free");
     else moveLine(transaction, line, "free", "customers");
   }
-  if (order.side === "buy") countPurchases(transaction, remaining, order.customer, -1, order.position);
+  if (order.side === "buy") countTowardsLimits(transaction, remaining, order.customer, -1, order.position);
   changeCommittedUnits(transaction, remainingCommittedParts(state), -1);
   recordCancellation(transaction, number);
   if (isWrittenOff) writeOff(transaction, number, remaining);

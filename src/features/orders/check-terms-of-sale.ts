@@ -16,8 +16,8 @@ import {
 import { type Item, itemWithId, type Market } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
+import { areLimitCountsFull, unitsBought } from "../customers/limit-counts.ts";
 import { type LimitSubject, limitSubjectsOf, limitUsagePerUnit } from "../customers/limit-subjects.ts";
-import { isPurchaseTableFull, unitsBought } from "../customers/purchases.ts";
 import type { termsRefusals } from "./replies.ts";
 
 /**
@@ -29,7 +29,7 @@ export interface ExistingUnits {
   readonly dropped: readonly OrderLine[];
   /**
    * The lines that the customer gives back, if this is an exchange. If set, they are subtracted from the customer's
-   * purchase counts in place of `dropped`.
+   * limit counts in place of `dropped`.
    */
   readonly returned?: readonly OrderLine[];
   /**
@@ -184,7 +184,7 @@ function checkPurchaseLimits(
   if (maxPerCustomer === undefined) return undefined;
   if (customer === undefined) return { reason: "customer-required", line, id: taken.id, name: taken.name };
   const bought = unitsBought(market, subject.key, customer);
-  if (bought === 0 && isPurchaseTableFull(market))
+  if (bought === 0 && areLimitCountsFull(market))
     return { reason: "out-of-range", what: "the number of customers" };
   const counted =
     basket === undefined

@@ -32,7 +32,7 @@ import { hash } from "../../market/values/field-codecs.ts";
 import { inheritMetadata } from "../../market/values/metadata.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
 import { integritySince, recordedFactsSince, safeDefaultsSince } from "../../market/versions.ts";
-import { countPurchases } from "../customers/purchases.ts";
+import { countTowardsLimits } from "../customers/limit-counts.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
 import { checkHandBack, handBackRefusals } from "./hand-back.ts";
 import { ifRevisionField } from "./if-revision.ts";
@@ -209,7 +209,7 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
     );
   if (request.offered !== undefined) return request.offered.sell(place);
   for (const line of lines) moveLineAndAddVolume(transaction, line, "free", "customers");
-  countPurchases(transaction, lines, customer, 1, market.position);
+  countTowardsLimits(transaction, lines, customer, 1, market.position);
   return place();
 }
 

@@ -69,7 +69,7 @@ const placeCommand = command({
     addLineItemsToWriteSet(request, writeSet);
     writeSet.forecast.orders++;
   },
-  claims: ({ lines }) => lines.map(({ item }) => item),
+  announcedItems: ({ lines }) => lines.map(({ item }) => item),
   work: orderWork,
   workIn: estimateAllocationWork,
   replies: [placedReply],

@@ -23,7 +23,7 @@ import {
 import type { OrderDetails } from "../../market/tables/order-details.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import type { Mutable, OrderRow } from "../../market/tables/rows.ts";
-import { countPurchases } from "../customers/purchases.ts";
+import { countTowardsLimits } from "../customers/limit-counts.ts";
 import { allocateUnits } from "./allocate.ts";
 import { checkTermsOfSale, type ExistingUnits } from "./check-terms-of-sale.ts";
 import { type LineRequest, type LinesRequest, type OrderRequest, orderRules } from "./order-request.ts";
@@ -51,7 +51,7 @@ export function placeOrder(
     if (side === "sell") moveLineAndAddVolume(transaction, line, "customers", "free");
     else moveLineAndAddVolume(transaction, line, "free", "customers");
   }
-  if (side === "buy") countPurchases(transaction, lines, customer, 1, transaction.market.position);
+  if (side === "buy") countTowardsLimits(transaction, lines, customer, 1, transaction.market.position);
   return addOrder(transaction, side, request, lines, totalPriceOf(lines));
 }
 

@@ -24,7 +24,7 @@ import { itemWithId } from "../../market/state/market.ts";
 import { type OneOf, refusal } from "../../market/state/reply.ts";
 import { recordReturn, type Transaction } from "../../market/state/transaction.ts";
 import { changeCommittedUnits, moveLine, moveUnits } from "../../market/stock/ledger.ts";
-import { findLocation, type Location, movementAt } from "../../market/stock/locations.ts";
+import { findLocation, type Location, stockMovementAt } from "../../market/stock/locations.ts";
 import { outOfRange, quantityRefusalFields, unknownLocation } from "../../market/stock/stock-refusals.ts";
 import { lineQuantities } from "../../market/tables/order-events.ts";
 import { isPlainLine, linePartsOf, type OrderLine } from "../../market/tables/order-line.ts";
@@ -42,7 +42,7 @@ import {
   recordedFactsSince,
   stockSince,
 } from "../../market/versions.ts";
-import { countPurchases } from "../customers/purchases.ts";
+import { countTowardsLimits } from "../customers/limit-counts.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
 import { checkHandBack, handBackRefusals } from "./hand-back.ts";
 import { ifRevisionField } from "./if-revision.ts";
@@ -242,7 +242,7 @@ export function applyReturn(
       ...moveReturnedUnits(transaction, order, given, restock, target),
     };
   });
-  countPurchases(
+  countTowardsLimits(
     transaction,
     plan.lines.map(({ given }) => given),
     order.customer,
@@ -297,7 +297,7 @@ function moveReturnedUnits(
   const moved = parts.map(({ id, quantity: units, location: name = defaultLocation, isUnstocked, to }) => {
     const { held: _, ...movement } = isUnstocked
       ? { id, quantity: 0, held: 0 }
-      : movementAt(id, to ?? { name, sells: true }, units);
+      : stockMovementAt(id, to ?? { name, sells: true }, units);
     return movement;
   });
   return { moved, ...(target && { location: target.name }) };

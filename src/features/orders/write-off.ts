@@ -8,7 +8,12 @@ import { itemWithId } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { recordChange, type Transaction } from "../../market/state/transaction.ts";
 import { countWriteOff, moveUnits } from "../../market/stock/ledger.ts";
-import { lineMovements, linePartsOf, type OrderLine, orderLines } from "../../market/tables/order-line.ts";
+import {
+  linePartsOf,
+  lineStockMovements,
+  type OrderLine,
+  orderLines,
+} from "../../market/tables/order-line.ts";
 
 export const writeOffField = (bit: number) => ({ writeOff: optional(bit, constant(true)) });
 
@@ -20,7 +25,7 @@ export const unitsWrittenOff = change({
   code: 150,
   fields: { number: varint(), lines: orderLines },
   personal: undefined,
-  movements: ({ lines }) => lineMovements(lines, -1, 0).filter(({ quantity }) => quantity !== 0),
+  stockMovements: ({ lines }) => lineStockMovements(lines, -1, 0).filter(({ quantity }) => quantity !== 0),
   show: ({ number }) => ({ number }),
   followsStockRelease: true,
   keepsActor: true,

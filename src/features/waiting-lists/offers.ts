@@ -17,7 +17,7 @@ import type { stockRefusals } from "../../market/stock/stock-refusals.ts";
 import { linePartsOf, type OrderLine } from "../../market/tables/order-line.ts";
 import type { Mutable } from "../../market/tables/rows.ts";
 import { checkBuyerUnitLimit } from "../access/buyer-rules.ts";
-import { countPurchases } from "../customers/purchases.ts";
+import { countTowardsLimits } from "../customers/limit-counts.ts";
 import { holdRules } from "../holds/requests.ts";
 import { storeHold } from "../holds/rules.ts";
 import { extraTickPerHold, type HoldRow, holdSizeInLines, holdsTable } from "../holds/tables.ts";
@@ -162,11 +162,11 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
   const offered: EntryRow[] = [];
   for (const [row, lines] of fillableEntries(market, groups)) {
     for (const line of lines) moveLine(transaction, line, "free", "held");
-    countPurchases(transaction, lines, row.customer, 1, market.position);
+    countTowardsLimits(transaction, lines, row.customer, 1, market.position);
     const hold: Mutable<HoldRow> = {
       // A hold is normally keyed by the position of the command that made it, but one command can make many offers. So
       // use the position of the waiting-list entry instead. `revision` keeps the current position, at which the units
-      // were added to the customer's purchase counts.
+      // were added to the customer's limit counts.
       ...{ hold: row.hold, position: row.position, revision: { version: 1, position: market.position } },
       ...{ shape: "single", lines, totalMinor: totalPriceOf(lines), marks: { isOffer: true } },
       ...{ at, tick: market.ticks, expires: ticks(market.ticks + row.ticks + extraTickPerHold) },
@@ -187,14 +187,14 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
 }
 
 /** The units of one stock that a group of waiting-list entries asks for. */
-interface Claim {
+interface Demand {
   readonly stock: ItemId;
   readonly units: number;
   readonly isFillable: () => boolean;
 }
 
 /** Returns what the item's waiting list asks of each of `stocks`. A group is checked at most once, for all of them. */
-function claimsOf(market: Market, item: Item, stocks: ReadonlySet<ItemId>): readonly Claim[] {
+function demandsOf(market: Market, item: Item, stocks: ReadonlySet<ItemId>): readonly Demand[] {
   const taken = stocksTakenPerUnit(item).filter(({ id }) => stocks.has(id));
   return entryGroupsWithinStock(market, item).flatMap((group) => {
     let result: boolean | undefined;
@@ -230,21 +230,21 @@ export function checkWithheldUnits(
   // Most items with a waiting list are sold out, and testing that is cheaper than `isServed`.
   const isInStock = (item: Item): boolean => availableUnits(market.items, item) > 0;
   const served = waitlistedItemsUsing(market, stocks, isInStock).filter(isServed);
-  const claimsByStock = Map.groupBy(
-    served.flatMap((item) => claimsOf(market, item, stocks)),
+  const demandsByStock = Map.groupBy(
+    served.flatMap((item) => demandsOf(market, item, stocks)),
     ({ stock }) => stock,
   );
   for (const [id, { first, requested }] of demands) {
-    const claims = claimsByStock.get(id);
-    if (claims === undefined) continue;
+    const demands = demandsByStock.get(id);
+    if (demands === undefined) continue;
     const { name, quantity: free, held } = itemWithId(market, id);
-    const sum = (all: typeof claims): number =>
+    const sum = (all: typeof demands): number =>
       Math.min(
         free,
         all.reduce((total, { units }) => total + units, 0),
       );
-    if (requested <= free - sum(claims)) continue;
-    const withheld = sum(claims.filter(({ isFillable }) => isFillable()));
+    if (requested <= free - sum(demands)) continue;
+    const withheld = sum(demands.filter(({ isFillable }) => isFillable()));
     if (withheld === 0 || requested <= free - withheld) continue;
     const shortage = {
       line: first.line,

@@ -33,7 +33,7 @@ const offersChanged = change({
   code: 151,
   fields: pauseFields,
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: (offers) => ({ number: 0, details: { offers: offersForApi(offers) } }),
 });
 

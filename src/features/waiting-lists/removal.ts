@@ -61,7 +61,7 @@ export function dropObsoleteEntries(transaction: Transaction): void {
 }
 
 /** Subtracts the units of a new order from its customer's waiting-list entries for the same items. */
-export const reduceEntriesOnPurchase = {
+export const reduceEntriesOnOrder = {
   refusals: [],
   changes: [waitingListLeft, waitingListChanged],
   decide(transaction, request, decide) {

@@ -41,7 +41,7 @@ const defineEntryChange = <const Kind extends string>(kind: Kind, code: number, 
     code,
     fields: { entry: entryRow },
     personal: "entry",
-    movements: () => [],
+    stockMovements: () => [],
     show: ({ entry }) => ({ number: entry.position, details: { entry: entryForApi(entry, status) } }),
   });
 

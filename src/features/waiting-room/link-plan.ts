@@ -16,7 +16,7 @@ import { itemWithId, type Market, resolveItem, rowsOf, tableIndexOf } from "../.
 import { refusal } from "../../market/state/reply.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
-import { productPurchasesTable } from "../customers/purchases.ts";
+import { productLimitCountsTable } from "../customers/limit-counts.ts";
 import { holdsTable } from "../holds/tables.ts";
 import { type LinkEdit, linkRules } from "../items/link-edit.ts";
 import { type SaleRow, salesTable } from "./tables.ts";
@@ -64,8 +64,8 @@ const itemNameOf = (market: Market, key: ItemKey): string =>
   typeof key === "string" ? key : itemWithId(market, key).name;
 const linksOf = (market: Market, key: ItemKey) =>
   typeof key === "string" ? undefined : itemWithId(market, key).links;
-const countPurchaseRowsOfProduct = (market: Market, product: string): number =>
-  rowsOf(market, productPurchasesTable).groups.get(product)?.size ?? 0;
+const limitCountRowsOfProduct = (market: Market, product: string): number =>
+  rowsOf(market, productLimitCountsTable).groups.get(product)?.size ?? 0;
 const protectionRefusal = (market: Market, key: ItemKey, why: Refusal["why"], by: string): Refusal => ({
   reason: "item-protected",
   name: itemNameOf(market, key),
@@ -140,7 +140,7 @@ function recordProductRenames(before: LinkPlan, after: LinkPlan): Refusal | unde
       continue;
     renames.set(from, product.name);
     formerNames.set(to, from);
-    rows += rowsPerRename + variants.length + countPurchaseRowsOfProduct(market, from);
+    rows += rowsPerRename + variants.length + limitCountRowsOfProduct(market, from);
     if (rows > linkRules.of(market).renamedRowsMax)
       return protectionRefusal(market, item, "too-large", link?.name ?? from);
   }
@@ -203,7 +203,7 @@ function checkLeavingProduct(after: LinkPlan, { item, product, terms = {} }: Lin
   const isLooser = Object.entries(stricterTerms(next, limits)).some(
     ([name, value]) => next[name as keyof ItemTerms] !== value,
   );
-  const losesCounts = limits.maxPerCustomer !== undefined && countPurchaseRowsOfProduct(market, from) > 0;
+  const losesCounts = limits.maxPerCustomer !== undefined && limitCountRowsOfProduct(market, from) > 0;
   return isLooser || losesCounts ? protectionRefusal(market, item, "loses-terms", link.name) : undefined;
 }
 
@@ -247,7 +247,7 @@ function checkNewComponentsAgainstHolds(before: LinkPlan, after: LinkPlan): Refu
  * Refuses to give an item a new component, if its earlier buyers may need that component's units too, as tickets need a
  * hall's seats. Only the caller knows whether the stock allows for them. What has been shipped needs nothing from a shelf.
  */
-function checkEarlierSales(
+function checkEarlierOrders(
   before: LinkPlan,
   after: LinkPlan,
   { item, force }: LinkEdit,
@@ -283,6 +283,6 @@ export function checkLinkEdits(market: Market, edits: readonly LinkEdit[]): Refu
   for (const edit of after.edits.values()) refused ??= checkLeavingProduct(after, edit);
   for (const edit of edits) refused ??= checkJoiningProduct(after, edit);
   refused ??= checkNewComponentsAgainstHolds(before, after);
-  for (const edit of after.edits.values()) refused ??= checkEarlierSales(before, after, edit);
+  for (const edit of after.edits.values()) refused ??= checkEarlierOrders(before, after, edit);
   return refused ?? after.renames;
 }

@@ -141,9 +141,8 @@ function targetShopperCount(
   const taken = tableIndexOf(market, usedAdmissionsTable).bySale.get(sale.id)?.units ?? 0;
   if (available === 0 || taken !== watch.taken) Object.assign(watch, { idleSince: market.ticks, taken });
   if (available === 0) return 0;
-  const perPurchase =
-    (admitted - shoppers + conversionSmoothingBuyers) / (buyers + conversionSmoothingBuyers);
-  const learned = Math.min(perPurchase, 1 + (market.time - opensAt) / 1_000 / admissionSeconds);
+  const perBasket = (admitted - shoppers + conversionSmoothingBuyers) / (buyers + conversionSmoothingBuyers);
+  const learned = Math.min(perBasket, 1 + (market.time - opensAt) / 1_000 / admissionSeconds);
   const idle = 2 ** Math.floor((2 * (market.ticks - watch.idleSince)) / admissionSeconds - 1);
   const fitting = Math.max(1, buyers === 0 ? available : (available * buyers) / taken);
   return Math.min(shoppersMax, Math.round(fitting * Math.max(1, learned, idle)));

@@ -21,7 +21,7 @@ function countUnusedQueueAdmissions(market: Market, sale: SaleRow): number {
 }
 
 /** Yields the positions of the orders and holds that were made with an admission that has not expired yet. */
-function* positionsOfRecentPurchases(market: Market, sale: SaleRow): Iterable<number> {
+function* positionsOfRecentBaskets(market: Market, sale: SaleRow): Iterable<number> {
   const missed = missedRankThreshold(sale, market.ticks);
   for (const { rank, position } of rowsOf(market, usedAdmissionsTable).groups.get(sale.id)?.values() ?? [])
     if (rank >= missed) yield position;
@@ -46,7 +46,7 @@ export function promisedUnits(
   const open =
     Math.max(shoppers, countUnusedQueueAdmissions(market, sale)) + countOpenPresaleAdmissions(market, sale);
   let units = unitsPerBuyer * open;
-  for (const position of positionsOfRecentPurchases(market, sale)) {
+  for (const position of positionsOfRecentBaskets(market, sale)) {
     const hold = tableIndexOf(market, holdsTable).active.byPosition.get(position);
     if (hold === undefined) continue;
     // In the admission mode `scarcest`, the units that a buyer already holds are not deducted, because the buyer can

@@ -50,7 +50,7 @@ export const saleChanged = change({
   code: 100,
   fields: saleWithTimeFields,
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ sale, time }) => ({ number: sale.id, details: { sale: saleForApi(sale, time) } }),
 });
 

@@ -69,8 +69,8 @@ export function mapColumns<Field extends string>(
   const byField = new Map(named.byField);
   const taken = new Set([...named.ignored, ...[...byField.values()].flat()]);
   const rivals: Mapping<Field>["rivals"][number][] = [];
-  const assign = (field: Field, claims: readonly number[]): void => {
-    const free = claims.filter((i) => !taken.has(i));
+  const assign = (field: Field, candidates: readonly number[]): void => {
+    const free = candidates.filter((i) => !taken.has(i));
     // An empty column does not contradict a filled one, so a filled one comes first.
     const isFilled = (i: number): number => Number(firstCells.has(i));
     const [first = -1, ...others] = free.toSorted((a, b) => isFilled(b) - isFilled(a));
@@ -85,12 +85,12 @@ export function mapColumns<Field extends string>(
     }
     for (const i of byField.get(field) ?? []) taken.add(i);
   };
-  for (const [field, claims] of preset) if (fields.all.includes(field)) assign(field, claims);
+  for (const [field, candidates] of preset) if (fields.all.includes(field)) assign(field, candidates);
   const meanings = headings.map((heading, i) => (taken.has(i) ? undefined : meaningOf(heading)));
   for (const field of fields.all) {
-    const claims = meanings.flatMap((one, i) => (one?.field === field ? { i, rank: one.rank } : []));
-    const bestRank = claims.reduce((best, { rank }) => Math.min(best, rank), Number.POSITIVE_INFINITY);
-    const best = claims.filter(({ rank }) => rank === bestRank).map(({ i }) => i);
+    const candidates = meanings.flatMap((one, i) => (one?.field === field ? { i, rank: one.rank } : []));
+    const bestRank = candidates.reduce((best, { rank }) => Math.min(best, rank), Number.POSITIVE_INFINITY);
+    const best = candidates.filter(({ rank }) => rank === bestRank).map(({ i }) => i);
     assign(field, best);
   }
   return { byField: new Map([...byField].filter(([, indexes]) => indexes.length > 0)), named, rivals };

@@ -66,13 +66,13 @@ const movedLabels = {
 };
 
 /** A count from before units left or arrived would undo that movement, also if several movements cancel out. */
-function isCurrent(count: Count, item: ItemRow, { questions, skip, movements }: PlanContext): boolean {
+function isCurrent(count: Count, item: ItemRow, { questions, skip, stockMovements }: PlanContext): boolean {
   const { line, location, quantity, atExport } = count;
   const stock = stockAt(item, location);
   const now = onHand(stock);
   if (atExport === undefined || quantity === now) return true;
   const before = atExport.onHand ?? now;
-  const movedAt = movements.lastSince(atExport.position, item, location);
+  const movedAt = stockMovements.lastSince(atExport.position, item, location);
   if (before === now && movedAt === undefined && atExport.position !== "unknown") return true;
   const row = { line, name: item.name, state: [item.id, now, stock.supplied, movedAt] };
   const answer = questions.ask("moved", row, movedLabels, () => {

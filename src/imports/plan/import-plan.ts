@@ -30,7 +30,7 @@ import type { ItemChange } from "./item-change.ts";
 import { keepsStock, planEdit, unknownItemProblem } from "./item-comparison.ts";
 import { saleDatesProblem } from "./item-terms.ts";
 import type { PlanContext, PlanOptions } from "./plan-context.ts";
-import { RecentMovements } from "./recent-movements.ts";
+import { RecentStockMovements } from "./recent-stock-movements.ts";
 import { warnOfSaleChanges } from "./sale-warnings.ts";
 import { createStockTally, hasCount } from "./stock-tally.ts";
 import { newSkuProblem, otherNameFinding } from "./texts-and-price.ts";
@@ -67,7 +67,7 @@ export async function planChanges(
     questions,
     findings,
     possibleLocations: new Set(),
-    movements: new RecentMovements(),
+    stockMovements: new RecentStockMovements(),
     skip,
   };
   const totals = { added: 0, changed: 0, unchanged: 0, skipped: 0, keptStocks: 0 };
@@ -143,7 +143,7 @@ export async function planChanges(
       const match = matcher.match(row, candidates);
       const item = typeof match === "object" && "item" in match && match.item;
       if (item && row.stocks?.some(({ atExport }) => atExport))
-        await context.movements.readFor(row, item, lookup);
+        await context.stockMovements.readFor(row, item, lookup);
       record(planRow(row, match, candidates), row.line);
     }
     await writer.flush();

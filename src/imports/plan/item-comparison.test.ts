@@ -14,7 +14,7 @@ import { ImportLocations } from "../match/import-locations.ts";
 import { matchByKeys } from "../match/row-matcher.ts";
 import { planEdit } from "./item-comparison.ts";
 import { saleDatesProblem } from "./item-terms.ts";
-import { RecentMovements } from "./recent-movements.ts";
+import { RecentStockMovements } from "./recent-stock-movements.ts";
 
 type RowComparison = ReturnType<typeof planEdit>;
 
@@ -68,7 +68,7 @@ function findItemAndCompare(
       job: testJob(setStock ? "edit-and-set-stock" : "edit"),
       locations: new ImportLocations(),
       questions: new RowQuestions(new Map()),
-      movements: new RecentMovements(),
+      stockMovements: new RecentStockMovements(),
       skip: () => {},
       findings: new FindingList(),
       possibleLocations: new Set(),

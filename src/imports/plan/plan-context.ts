@@ -6,7 +6,7 @@ import type { ItemFile } from "../interpret/item-file.ts";
 import type { ItemFileOptions } from "../interpret/table-header.ts";
 import type { ImportLocations } from "../match/import-locations.ts";
 import type { DeliveryNote } from "./delivery-note.ts";
-import type { RecentMovements } from "./recent-movements.ts";
+import type { RecentStockMovements } from "./recent-stock-movements.ts";
 
 export interface PlanOptions extends Pick<ItemFileOptions, "job" | "decimals" | "location" | "skipUnknown"> {
   /** The id that marks this market's own exports. */
@@ -26,7 +26,7 @@ export interface PlanContext extends PlanOptions {
   readonly findings: FindingList;
   /** The locations that stock any item whose count names no location. */
   readonly possibleLocations: Set<string>;
-  readonly movements: RecentMovements;
+  readonly stockMovements: RecentStockMovements;
   /** Counts the row as skipped. `reason` completes "The row is skipped, because …". */
   skip(row: { readonly line: number }, reason: string): void;
 }

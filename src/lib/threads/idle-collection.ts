@@ -1,12 +1,12 @@
 /**
  * Gives a thread's garbage back to the operating system once the thread is idle. Without its memory reducer
- * (layout.ts), V8 collects only while a thread allocates, so after a sale each heap would keep its largest size.
+ * (layout.ts), V8 collects only while a thread allocates, so after a load peak each heap would keep its largest size.
  *
  * Only a stop-the-world collection unmaps the free pages, and it takes about 3 ms for each MiB of live objects.
  * A long pause would delay an order, or cause an election. So an incremental collection first shows how much is live.
  *
  * The stop-the-world collection also discards the compiled code that refers to unused object shapes, which is most of a
- * sale's. The thread is then as slow as after its start, so a short lull must not count as idleness.
+ * load peak's. The thread is then as slow as after its start, so a short lull must not count as idleness.
  */
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { measureMemory, runInNewContext } from "node:vm";
@@ -43,7 +43,7 @@ const collectIncrementally = (): Promise<unknown> =>
 
 /**
  * Collects what a process's start has left, without stopping the thread. V8 lets the heap grow to twice what was live
- * at its last collection. If that collection saw the 170 MiB that a replica needs only to load a sale's ended holds,
+ * at its last collection. If that collection saw the 170 MiB that a replica needs only to load a peak's ended holds,
  * the process would take as much again.
  */
 export async function collectAfterStart(): Promise<void> {
@@ -51,7 +51,7 @@ export async function collectAfterStart(): Promise<void> {
 }
 
 /**
- * Runs one collection at most, and resolves to whether nothing more can be given back. A sale can begin during the
+ * Runs one collection at most, and resolves to whether nothing more can be given back. A load peak can begin during the
  * incremental collection, so the stop-the-world collection waits for a further idle period.
  */
 async function collectGarbage(mayStopThread: boolean): Promise<boolean> {

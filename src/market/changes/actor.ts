@@ -95,7 +95,7 @@ export const actorRecorded = change({
     method: optional(16, method),
   },
   personal: "note",
-  movements: () => [],
+  stockMovements: () => [],
   show: () => ({ number: 0 }),
 });
 

@@ -47,7 +47,7 @@ interface ChangeBehaviour<T, Details> {
    * used to filter changes by customer, and to erase a customer's data.
    */
   readonly personal: string | undefined;
-  movements(change: T): readonly StockMovement[];
+  stockMovements(change: T): readonly StockMovement[];
   /** Returns the item that got another price by this change, if any. */
   repricedItem?(change: T): ItemId | undefined;
   /** Renders the change for the feed. */

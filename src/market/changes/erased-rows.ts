@@ -18,7 +18,7 @@ export const customerErased = change({
     changes: list(varint<Position>()),
   },
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ orders, changes }) => ({
     number: orders[0] ?? 0,
     details: { orders, changes },

@@ -35,7 +35,7 @@ export const orderFulfilled = change({
   code: 190,
   fields: eventFields.fulfilled,
   personal: "texts",
-  movements: ({ moved }) => withCommittedUnits([], moved, -1),
+  stockMovements: ({ moved }) => withCommittedUnits([], moved, -1),
   show: (event) => renderEvent("fulfillment", event.order, fulfillmentForApi(event)),
 });
 
@@ -44,7 +44,7 @@ export const fulfillmentCancelled = change({
   code: 191,
   fields: eventFields.undone,
   personal: undefined,
-  movements: ({ moved }) => withCommittedUnits([], moved, 1),
+  stockMovements: ({ moved }) => withCommittedUnits([], moved, 1),
   show: ({ order, id }) => renderEvent("fulfillment", order, { id }),
 });
 
@@ -53,7 +53,7 @@ export const trackingChanged = change({
   code: 246,
   fields: eventFields.tracked,
   personal: "texts",
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ order, id, texts }) => renderEvent("fulfillment", order, { id, tracking: texts.tracking }),
 });
 
@@ -76,7 +76,7 @@ export const orderRefunded = change({
   code: 192,
   fields: eventFields.refunded,
   personal: "texts",
-  movements: () => [],
+  stockMovements: () => [],
   show: (event) => renderEvent("refund", event.order, refundForFeed(event)),
 });
 
@@ -85,7 +85,7 @@ export const refundReversed = change({
   code: 242,
   fields: eventFields.reversed,
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: (event) => renderEvent("reversal", event.order, reversalForFeed(event)),
 });
 
@@ -94,7 +94,7 @@ export const refundCorrected = change({
   code: 243,
   fields: eventFields.corrected,
   personal: "texts",
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ order }) => ({ number: order }),
   // A refund of 0 is shown only if nothing else would tell of the correction.
   shownAs: (event) => partsOfCorrection(event).filter(({ refundMinor }, i) => i === 0 || refundMinor > 0),
@@ -105,7 +105,7 @@ export const cancellationRefunded = change({
   code: 244,
   fields: eventFields.cancelled,
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ order }) => ({ number: order }),
   shownAs: () => [],
 });
@@ -115,7 +115,7 @@ export const orderChanged = change({
   code: 193,
   fields: eventFields.changed,
   personal: "texts",
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ order, texts }) =>
     renderEvent("changed", order, { metadata: metadataForApi(texts.metadata) ?? {} }),
 });
@@ -166,7 +166,7 @@ export const bookChanged = change({
   code: 80,
   fields: eventFields.booked,
   personal: "texts",
-  movements: () => [],
+  stockMovements: () => [],
   show: (event) => renderEvent("book", event.order, bookForFeed(event)),
   shownAs: bookInFeed,
 });
@@ -177,7 +177,7 @@ export const bookCopied = change({
   code: 81,
   fields: eventFields.booked,
   personal: "texts",
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ order }) => ({ number: order }),
   shownAs: bookInFeed,
 });
@@ -187,7 +187,7 @@ export const paymentChanged = change({
   code: 72,
   fields: eventFields.payment,
   personal: "texts",
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ order, paid = "unstated" as const, texts, amountMinor }) =>
     renderEvent("payment", order, { paid, reference: texts.reference, amountMinor }),
   shownAs: (event) => [event, ...bookInFeed({ ...event, book: event.book ?? {} })],
@@ -198,7 +198,7 @@ export const paymentErased = change({
   code: 73,
   fields: eventFields.erased,
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ order }) => ({ number: order }),
   shownAs: () => [],
 });
@@ -209,7 +209,7 @@ export const payoutRecorded = change({
   code: 74,
   fields: eventFields.payout,
   personal: "texts",
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ order }) => renderEvent("settled", order, {}),
   shownAs: () => [],
 });
@@ -219,7 +219,7 @@ export const purchaseSettled = change({
   code: 75,
   fields: eventFields.settled,
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ order }) => renderEvent("settled", order, {}),
 });
 
@@ -228,7 +228,7 @@ export const moneyMoved = change({
   code: 77,
   fields: eventFields.moved,
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ order, amountMinor, correction, formerMethod }) =>
     renderEvent("moved", order, { amountMinor, correction, formerMethod }),
 });
@@ -239,7 +239,7 @@ export const orderLeftUnpaid = change({
   code: 78,
   fields: { order: varint<OrderNumber>() },
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ order }) => ({ number: order }),
   shownAs: ({ order }) => [{ kind: "payment-changed", order, paid: "unpaid", texts: {} }],
   followsOrder: true,
@@ -255,7 +255,7 @@ export const paymentImplied = change({
     amountMinor: eventFields.payment.amountMinor,
   },
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ order }) => ({ number: order }),
   shownAs: (payment) => [{ ...payment, kind: "payment-changed", texts: {} }],
   followsOrder: true,
@@ -267,7 +267,7 @@ export const payoutPrompted = change({
   code: 76,
   fields: { orders: list(varint<OrderNumber>(), 1) },
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: ({ orders }) => ({ number: orders[0] ?? 0 }),
   shownAs: ({ orders }) =>
     orders.map((order) => ({ kind: "order-refunded", order, refundMinor: 0, paidElsewhere: true })),

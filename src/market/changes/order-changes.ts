@@ -4,7 +4,7 @@ import { optional, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import type { StockMovement } from "../items/item-stock.ts";
 import { eventsOfKind, orderEvents } from "../tables/order-events.ts";
-import { lineMovements, type OrderLine, withCommittedUnits } from "../tables/order-line.ts";
+import { lineStockMovements, type OrderLine, withCommittedUnits } from "../tables/order-line.ts";
 import type { OrderChanges, OrderRow, OrderState, ReturnRow } from "../tables/rows.ts";
 import { orderReturnFields, orderRow, returnRows } from "../tables/rows.ts";
 import { change, changesIn, type JournalRow } from "./change.ts";
@@ -88,12 +88,12 @@ export function remainingLines(
 /**
  * Returns the stock movements for an order's lines. `sign` is 1 when the order is placed, and -1 when it is cancelled.
  */
-function tradeMovements(
+function tradeStockMovements(
   { side }: OrderRow,
   lines: readonly OrderLine[],
   sign: number,
 ): readonly StockMovement[] {
-  return lineMovements(lines, side === "buy" ? -sign : sign, 0);
+  return lineStockMovements(lines, side === "buy" ? -sign : sign, 0);
 }
 
 export function stockMovementsOfReturn(
@@ -122,8 +122,8 @@ export const orderPlaced = change({
   code: 7,
   fields: { order: orderRow },
   personal: "order",
-  movements: ({ order }) =>
-    withCommittedUnits(tradeMovements(order, order.lines, 1), remainingCommittedParts({ order }), 1),
+  stockMovements: ({ order }) =>
+    withCommittedUnits(tradeStockMovements(order, order.lines, 1), remainingCommittedParts({ order }), 1),
   show({ order }, renderer, { confirmedHold: hold }) {
     const placed = orderForApi({ order }, renderer);
     const shown = order.details?.paidElsewhere ? withoutDifference(placed) : placed;
@@ -137,9 +137,9 @@ export const orderCancelled = change({
   code: 8,
   fields: { order: orderRow, returns: optional(1, returnRows), events: optional(2, orderEvents) },
   personal: "order",
-  movements: (cancelled) =>
+  stockMovements: (cancelled) =>
     withCommittedUnits(
-      tradeMovements(cancelled.order, remainingLines(cancelled.order, cancelled), -1),
+      tradeStockMovements(cancelled.order, remainingLines(cancelled.order, cancelled), -1),
       remainingCommittedParts(cancelled),
       -1,
     ),
@@ -161,7 +161,7 @@ export const unitsReturned = change({
   code: 9,
   fields: { order: varint<OrderNumber>(), ...orderReturnFields },
   personal: undefined,
-  movements: ({ lines, restocked }) => lines.flatMap((line) => stockMovementsOfReturn(line, restocked)),
+  stockMovements: ({ lines, restocked }) => lines.flatMap((line) => stockMovementsOfReturn(line, restocked)),
   show: (row) => ({
     number: row.order,
     details: {

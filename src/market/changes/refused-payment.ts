@@ -11,7 +11,7 @@ export const refusedPaymentIndexed = change({
   code: 82,
   fields: { digest: varint() },
   personal: undefined,
-  movements: () => [],
+  stockMovements: () => [],
   show: () => ({ number: 0 }),
   shownAs: () => [],
   key: ({ digest }) => refusedPaymentKey(digest),

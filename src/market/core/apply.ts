@@ -52,7 +52,7 @@ export interface ApplyResult<Reply = AnyReply> {
   /** Lists each changed item once, in its state after the entry. */
   readonly items: readonly ItemRow[];
   /** The stock movements that the ledger has recorded, in order. */
-  readonly movements: readonly StockMovement[];
+  readonly stockMovements: readonly StockMovement[];
 }
 
 /**
@@ -82,7 +82,7 @@ export function applyBatch(schema: Schema, market: Market, batch: Batch, stored:
     else replies.push(applyWithIdempotencyKey(schema, transaction, command, id));
     if (market.position % market.rules.hashEveryCommands === 0) publishHash(transaction);
   }
-  return { replies, ...endTransaction(transaction), movements: transaction.movements };
+  return { replies, ...endTransaction(transaction), stockMovements: transaction.stockMovements };
 }
 
 function applyInSession(
@@ -128,7 +128,7 @@ function applyWithIdempotencyKey(
 function decide(schema: Schema, transaction: Transaction, command: AnyCommand): AnyReply {
   const kind = schema.kindOf(command);
   const cancellations = transaction.cancellations.size;
-  const movements = transaction.movements.length;
+  const stockMovements = transaction.stockMovements.length;
   transaction.actor = command.by;
   const result = kind.decide(transaction, command) ?? { kind: "done" };
   if (
@@ -137,8 +137,8 @@ function decide(schema: Schema, transaction: Transaction, command: AnyCommand): 
     (hasRecordedChanges(transaction) || transaction.cancellations.size > cancellations)
   )
     recordActor(transaction, transaction.actor, command, kind.loads(command).orders?.[0]);
-  rebookUnits(transaction, movements);
-  runOnStockReleased(schema, transaction, movements);
+  rebookUnits(transaction, stockMovements);
+  runOnStockReleased(schema, transaction, stockMovements);
   const reply = ("kind" in result ? result : { kind: "refused", refusal: result }) as Mutable<AnyReply>;
   reply.position = transaction.market.position;
   return reply;
@@ -146,12 +146,12 @@ function decide(schema: Schema, transaction: Transaction, command: AnyCommand): 
 
 /**
  * Runs the `onStockReleased` handlers if the current command freed units. `from` is the index of the command's first
- * stock movement in `transaction.movements`.
+ * stock movement in `transaction.stockMovements`.
  */
 function runOnStockReleased({ onStockReleased }: Schema, transaction: Transaction, from: number): void {
   let freed: Set<ItemId> | undefined;
-  for (let i = from; i < transaction.movements.length; i++) {
-    const { id, quantity } = transaction.movements[i] as StockMovement;
+  for (let i = from; i < transaction.stockMovements.length; i++) {
+    const { id, quantity } = transaction.stockMovements[i] as StockMovement;
     if (quantity > 0) freed = (freed ?? new Set<ItemId>()).add(id);
   }
   if (freed !== undefined) for (const handler of onStockReleased) handler.run(transaction, freed);

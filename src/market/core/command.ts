@@ -59,11 +59,11 @@ interface CommandBehaviour<C, Replies, Refusals, Changes> {
    */
   affects(command: C, writeSet: WriteSet): void;
   /**
-   * Returns the items that the front-end *claims*: it stops serving them from its cache before it sends the command.
+   * Returns the items that the front-end *announces*: it stops serving them from its cache before it sends the command.
    * The leader then need not wait for that front-end to acknowledge their invalidation (docs/internals/caches.md). Define
-   * `claims` only if the command normally changes just the items that it names.
+   * `announcedItems` only if the command normally changes just the items that it names.
    */
-  claims?(command: C): readonly ItemReference[];
+  announcedItems?(command: C): readonly ItemReference[];
   /** The estimated cost of applying the command, in the units that market/values/work.ts defines. */
   readonly work: number | { of(command: C): number }["of"];
   readonly replies: readonly Replies[];

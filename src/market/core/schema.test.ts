@@ -15,7 +15,14 @@ import { assembleSchema } from "./schema.ts";
 const makeReply = (kind: string, code: number): ReplyKind =>
   reply({ kind, code, fields: {}, remembered: "reply", describe: () => kind });
 const makeChange = (kind: string, code: number) =>
-  change({ kind, code, fields: {}, personal: undefined, movements: () => [], show: () => ({ number: 0 }) });
+  change({
+    kind,
+    code,
+    fields: {},
+    personal: undefined,
+    stockMovements: () => [],
+    show: () => ({ number: 0 }),
+  });
 const makeQuery = (kind: string, code: number) =>
   query({ kind, code, fields: {}, row: string, run: () => [] });
 

@@ -161,7 +161,10 @@ function buildReplyCodecs(
 
 function buildChangeCodecs(
   changes: readonly ChangeKind[],
-): Pick<Schema, "journalRow" | "journalHash" | "changeRow" | "movements" | "personalField" | "kindOfChange"> {
+): Pick<
+  Schema,
+  "journalRow" | "journalHash" | "changeRow" | "stockMovements" | "personalField" | "kindOfChange"
+> {
   const listOf = (kinds: readonly Member<AnyChange>[]) => list(union("a change", byKind, kinds), 1);
   const recorded = changes.filter((each) => each !== orderPlaced && each !== orderCancelled);
   const journalRow = record("a row of the journal", {
@@ -178,7 +181,7 @@ function buildChangeCodecs(
       at: varint(),
       changes: listOf(changes),
     }),
-    movements: (change) => changeNamed(change.kind).movements(change),
+    stockMovements: (change) => changeNamed(change.kind).stockMovements(change),
     kindOfChange: (change) => changeNamed(change.kind),
     personalField: (change) => changeNamed(change.kind).personal,
   };

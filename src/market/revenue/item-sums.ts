@@ -5,7 +5,7 @@
 import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
 import { addExact, type ExactSum, exactSum } from "./exact-sum.ts";
 
-export interface ItemSales {
+export interface ItemRevenue {
   readonly id: number;
   readonly units: ExactSum;
   readonly revenueMinor: ExactSum;
@@ -15,7 +15,12 @@ export interface ItemSales {
  * Encodes one item's units and revenue, and appends them to `piece`, a buffer of such records. The same item may appear
  * more than once. This encoding is stored in databases, so it must never change.
  */
-export function writeItemSales(piece: ByteWriter, id: number, units: ExactSum, revenueMinor: ExactSum): void {
+export function writeItemRevenue(
+  piece: ByteWriter,
+  id: number,
+  units: ExactSum,
+  revenueMinor: ExactSum,
+): void {
   piece.varint(id);
   exactSum.write(piece, units);
   exactSum.write(piece, revenueMinor);
@@ -28,7 +33,7 @@ const itemIdLimit = 2 ** 24;
  * Adds up units and revenue per item, from their binary encoding. It uses an array indexed by item id, which is several
  * times faster than a `Map` of 100,000 items.
  */
-export class SalesByItem {
+export class RevenueByItem {
   /** Two elements for each item id: the units and the revenue. */
   #sums = new Float64Array(0);
   /** Holds the excess when a sum would exceed the safe integer range, keyed by that sum's index in `#sums`. */
@@ -37,7 +42,7 @@ export class SalesByItem {
   #ids: number[] = [];
 
   /**
-   * Decodes the per-item records in `piece` (see `writeItemSales`), and adds them to the sums. Throws `DecodeError` if
+   * Decodes the per-item records in `piece` (see `writeItemRevenue`), and adds them to the sums. Throws `DecodeError` if
    * the bytes are damaged.
    */
   add(piece: Uint8Array): void {
@@ -67,7 +72,7 @@ export class SalesByItem {
   merge(pieces: readonly Uint8Array[]): Uint8Array {
     for (const piece of pieces) this.add(piece);
     const merged = new ByteWriter(8 * this.#ids.length + 8);
-    this.drain((id, units, revenueMinor) => writeItemSales(merged, id, units, revenueMinor));
+    this.drain((id, units, revenueMinor) => writeItemRevenue(merged, id, units, revenueMinor));
     return merged.finish();
   }
 

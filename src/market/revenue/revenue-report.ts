@@ -6,7 +6,7 @@ import { type CodecValue, checked, list, optionalAtEnd, record, string, varint }
 import type { Position } from "../../lib/units.ts";
 import { addCash, type CashTotals, cashTotals, zeroCashTotals } from "./cash-totals.ts";
 import { exactSum } from "./exact-sum.ts";
-import { type ItemSales, SalesByItem } from "./item-sums.ts";
+import { type ItemRevenue, RevenueByItem } from "./item-sums.ts";
 import {
   addTotals,
   type RevenueSums,
@@ -74,7 +74,7 @@ export class RevenueReportBuilder {
   readonly #bounds: PeriodBounds;
   readonly #revenueByPeriod: readonly RevenueTotals[];
   readonly #cashByPeriod: readonly CashTotals[];
-  readonly #salesByItem = new SalesByItem();
+  readonly #revenueByItem = new RevenueByItem();
   readonly #taxes = new TaxSums();
 
   constructor(bounds: PeriodBounds) {
@@ -104,7 +104,7 @@ export class RevenueReportBuilder {
   }
 
   addItems(piece: Uint8Array): void {
-    this.#salesByItem.add(piece);
+    this.#revenueByItem.add(piece);
   }
 
   /** Adds these sums to the report, ignoring quarter-hours outside it. */
@@ -120,8 +120,8 @@ export class RevenueReportBuilder {
   }
 
   finish(position: Position, nameOf: (id: number) => string): RevenueReport {
-    const best: ItemSales[] = [];
-    this.#salesByItem.drain((id, units, revenueMinor) => {
+    const best: ItemRevenue[] = [];
+    this.#revenueByItem.drain((id, units, revenueMinor) => {
       const sum = { id, units, revenueMinor };
       const place = best.findLastIndex((other) => sellsBetter(other, sum)) + 1;
       if (place < bestSellersMax) best.splice(place, 0, sum);
@@ -138,7 +138,7 @@ export class RevenueReportBuilder {
   }
 }
 
-function sellsBetter(a: ItemSales, b: ItemSales): boolean {
+function sellsBetter(a: ItemRevenue, b: ItemRevenue): boolean {
   if (a.revenueMinor !== b.revenueMinor) return a.revenueMinor > b.revenueMinor;
   return a.units === b.units ? a.id < b.id : a.units > b.units;
 }

@@ -17,7 +17,7 @@ import { withRefundedTaxes } from "../money/refund-breakdown.ts";
 import type { Mutable, OrderRow, OrderState } from "../tables/rows.ts";
 import { addPayment, type CashTotals, zeroCashTotals } from "./cash-totals.ts";
 import { addExact, exactSum } from "./exact-sum.ts";
-import { writeItemSales } from "./item-sums.ts";
+import { writeItemRevenue } from "./item-sums.ts";
 import { TaxSums, zeroTaxTotals } from "./tax-totals.ts";
 
 export const revenueTotals = record("totals of sales", {
@@ -138,7 +138,7 @@ type Line = OrderForRevenue["lines"][number];
 function addSoldUnits({ totals, items }: QuarterHourSums, { id, priceMinor }: Line, units: number): void {
   totals.units = addExact(totals.units, units);
   totals.revenueMinor = addExact(totals.revenueMinor, units * priceMinor);
-  writeItemSales(items, id, units, units * priceMinor);
+  writeItemRevenue(items, id, units, units * priceMinor);
 }
 
 function subtractReturnedUnits(quarter: QuarterHourSums, line: Line, units: number): void {

@@ -115,7 +115,7 @@ export function buildChangesPage(
         isSameCustomer(personalRowOf(schema, change)?.customer, customer)));
   const concernsItem = (change: AnyChange): boolean =>
     (prices !== undefined && schema.kindOfChange(change).repricedItem?.(change) === item) ||
-    (prices !== "only" && schema.movements(change).some(({ id }) => id === item));
+    (prices !== "only" && schema.stockMovements(change).some(({ id }) => id === item));
   const isSelected = (change: AnyChange): boolean =>
     (item === undefined || concernsItem(change)) &&
     (subjects === undefined ||

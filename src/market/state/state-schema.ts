@@ -25,6 +25,6 @@ export interface StateSchema extends PersonalFieldLookup {
   readonly journalRow: Codec<JournalRow>;
   journalHash(row: JournalRow): Hash128;
   readonly changeRow: Codec<ChangeRow>;
-  movements(change: AnyChange): readonly StockMovement[];
+  stockMovements(change: AnyChange): readonly StockMovement[];
   kindOfChange(change: AnyChange): ChangeKind;
 }

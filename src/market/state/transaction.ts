@@ -57,7 +57,7 @@ export interface Transaction {
   /** The changed rows of all tables except the item table, whose changes are tracked separately. */
   readonly tables: ChangeSet;
   /** The changes of stock levels that this transaction has made. ledger.ts records them. */
-  readonly movements: StockMovement[];
+  readonly stockMovements: StockMovement[];
   readonly answers: StoredReply[];
   /** The replies that this transaction has stored under idempotency keys. The store does not have them yet. */
   keyAnswers: RepliesByKey | undefined;
@@ -88,7 +88,7 @@ export function beginTransaction(market: Market, at: number, stored: StoredRows)
     erasedOrders: new Map(),
     erasedChanges: new Map(),
     tables: new ChangeSet(),
-    movements: [],
+    stockMovements: [],
     answers: [],
     keyAnswers: undefined,
     forgotten: [],

@@ -10,9 +10,9 @@ import type { StockMovement } from "../items/item-stock.ts";
 import { buildChangesPage } from "../state/changes-page.ts";
 
 /** Sums the movements by item, and leaves out sums of zero. */
-function netMovementsByItem(movements: readonly StockMovement[]): readonly string[] {
+function netStockMovementsByItem(stockMovements: readonly StockMovement[]): readonly string[] {
   const sums = Array.from(
-    Map.groupBy(movements, ({ id }) => id),
+    Map.groupBy(stockMovements, ({ id }) => id),
     ([id, own]) => {
       const sum = (field: "quantity" | "held"): number => own.reduce((total, each) => total + each[field], 0);
       return `${id}: ${sum("quantity")} ${sum("held")}`;
@@ -26,7 +26,7 @@ test("for every command, the change feed reports the same stock movements that t
     fc.property(fc.array(someCommand, { maxLength: 80, size: "max" }), (commands) => {
       const shop = openShop();
       for (const command of commands) {
-        const { rows, movements } = shop.run([command]);
+        const { rows, stockMovements } = shop.run([command]);
         const orderOf = ({ order }: { order: number }) => shop.orderState(order);
         const filter = { after: position(0), through: shop.market.position, limit: 1_000 };
         const page = new ByteReader(
@@ -34,8 +34,8 @@ test("for every command, the change feed reports the same stock movements that t
         );
         const changes = page.varint() === 0 ? [] : readChangeRow(page).changes;
         assert.deepEqual(
-          netMovementsByItem(changes.flatMap(schema.movements)),
-          netMovementsByItem(movements),
+          netStockMovementsByItem(changes.flatMap(schema.stockMovements)),
+          netStockMovementsByItem(stockMovements),
           command.kind,
         );
         const declared = [

@@ -49,13 +49,14 @@ export function moveUnits(
     location === defaultLocation
       ? undefined
       : changeLocationStock(transaction.market, item, location, { quantity, held, supplied });
-  if (place?.isAside) transaction.movements.push({ id, quantity: 0, held: 0, location, aside: quantity });
+  if (place?.isAside)
+    transaction.stockMovements.push({ id, quantity: 0, held: 0, location, aside: quantity });
   else {
     const counters: Mutable<Item> = item;
     counters.quantity += quantity;
     counters.held += held;
     counters.supplied += supplied;
-    transaction.movements.push(
+    transaction.stockMovements.push(
       place === undefined ? { id, quantity, held } : { id, quantity, held, location },
     );
   }
@@ -106,7 +107,7 @@ export function changeCommittedUnits(
       item.places = item.places?.map((at) =>
         at.location === location ? { ...place, ...(committed > 0 && { committed }) } : at,
       );
-    transaction.movements.push({ ...part, quantity: 0, held: 0, committed: units });
+    transaction.stockMovements.push({ ...part, quantity: 0, held: 0, committed: units });
     recordItemChange(transaction, item);
   }
 }
@@ -133,7 +134,7 @@ export function displaceUnits(
       return displaced + change === 0 ? place : { ...place, displaced: displaced + change };
     });
     const where = location !== defaultLocation && { location };
-    transaction.movements.push({ id: item.id, quantity: 0, held: 0, displaced: change, ...where });
+    transaction.stockMovements.push({ id: item.id, quantity: 0, held: 0, displaced: change, ...where });
   }
   recordItemChange(transaction, item);
 }

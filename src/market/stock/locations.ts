@@ -84,7 +84,7 @@ export const hasBundlesOrLocations = (market: Market): boolean =>
   market.users.size > 0 || rowsOf(market, locationsTable).size > 0;
 
 /** The movement that adds `units` to an item's stock at a location. */
-export function movementAt(
+export function stockMovementAt(
   id: ItemId,
   { name: location, sells }: Omit<Location, "id">,
   units: number,

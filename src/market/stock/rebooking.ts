@@ -12,7 +12,7 @@ import { recordChange, type Transaction } from "../state/transaction.ts";
 import { existingItemId } from "../values/field-codecs.ts";
 import { displaceUnits, moveUnits } from "./ledger.ts";
 
-const rebookedMovement = record("rebooked units", {
+const rebookedUnits = record("rebooked units", {
   id: existingItemId,
   quantity: signed(1),
   location: optional(2, locationName),
@@ -23,9 +23,9 @@ const rebookedMovement = record("rebooked units", {
 export const unitsRebooked = change({
   kind: "units-rebooked",
   code: 247,
-  fields: { moved: list(rebookedMovement, 1) },
+  fields: { moved: list(rebookedUnits, 1) },
   personal: undefined,
-  movements: ({ moved }) => moved.map((units) => ({ ...units, held: 0 })),
+  stockMovements: ({ moved }) => moved.map((units) => ({ ...units, held: 0 })),
   show: () => ({ number: 0 }),
   followsStockRelease: true,
 });
@@ -55,8 +55,8 @@ function rebookItem(transaction: Transaction, item: Item): void {
 }
 
 /** Sums the movements by item and location, and leaves out those that cancel each other. */
-function netMovements(movements: readonly StockMovement[]) {
-  const groups = Map.groupBy(movements, ({ id, location = "" }) => `${id} ${location}`);
+function netStockMovements(stockMovements: readonly StockMovement[]) {
+  const groups = Map.groupBy(stockMovements, ({ id, location = "" }) => `${id} ${location}`);
   return [...groups.values()].flatMap((same) => {
     const { id, location } = same[0] as StockMovement;
     const [quantity = 0, aside, displaced] = (["quantity", "aside", "displaced"] as const).map((field) =>
@@ -76,21 +76,21 @@ function netMovements(movements: readonly StockMovement[]) {
 /**
  * Brings booked stock closer to physical stock, for the items that the current command has changed. Records the net
  * movements as one change, together with the command's own physical moves. `from` is the index of the command's first
- * movement in `transaction.movements`.
+ * movement in `transaction.stockMovements`.
  */
 export function rebookUnits(transaction: Transaction, from: number): void {
-  const { market, movements } = transaction;
-  const end = movements.length;
+  const { market, stockMovements } = transaction;
+  const end = stockMovements.length;
   let items: Set<Item> | undefined;
   for (let i = from; i < end; i++) {
-    const { id, displaced } = movements[i] as StockMovement;
+    const { id, displaced } = stockMovements[i] as StockMovement;
     const item = itemWithId(market, id);
     if (displaced || item.places?.some((place) => place.displaced))
       items = (items ?? new Set<Item>()).add(item);
   }
   if (items === undefined) return;
-  const displacements = movements.slice(from).filter(({ displaced }) => displaced);
+  const displacements = stockMovements.slice(from).filter(({ displaced }) => displaced);
   for (const item of items) rebookItem(transaction, item);
-  const moved = netMovements([...displacements, ...movements.slice(end)]);
+  const moved = netStockMovements([...displacements, ...stockMovements.slice(end)]);
   if (moved.length > 0) recordChange(transaction, unitsRebooked, { moved });
 }

@@ -134,7 +134,7 @@ export function countParts(lines: readonly OrderLine[]): number {
  * Returns the stock movements for the units of these lines. The arguments `free` and `held` say whether the free and
  * the held stock rise (1), fall (-1) or stay the same (0).
  */
-export function lineMovements(
+export function lineStockMovements(
   lines: readonly OrderLine[],
   free: number,
   held: number,

@@ -1,6 +1,6 @@
 /**
  * A queue of rows that are kept encoded, outside the JavaScript heap. It is for tables that grow to hundreds of
- * thousands of rows during a sale. As objects they would take several times the memory, and the garbage collector would
+ * thousands of rows during a load peak. As objects they would take several times the memory, and the garbage collector would
  * have to move and mark them all.
  *
  * Rows are appended to one buffer, and each gets the next *slot* of an array of integers. A slot has the row's range in
@@ -143,7 +143,7 @@ export class PackedRows<Row extends { readonly position: number; readonly custom
     this.#slots[slot + 1] = removed;
     this.#decoded = undefined;
     this.#size--;
-    // Give the memory back when a sale is over.
+    // Give the memory back when a load peak is over.
     if (this.#bytes.length > spareBytes + 4 * this.#liveBytes) this.#compact();
   }
 

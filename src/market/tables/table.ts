@@ -61,7 +61,7 @@ export interface TableDescription<Row, Index> {
   /** Builds the index from all rows, which are passed in the table's sort order. */
   index?(rows: readonly Row[]): Index & TableIndex<Row>;
   /**
-   * An alternative to `index`, for a table that grows with a sale: an index that keeps the rows itself, in less memory
+   * An alternative to `index`, for a table that grows with a load peak: an index that keeps the rows itself, in less memory
    * (packed-rows.ts). The table's key must be `position`. Its first rows are stored in its sort order.
    */
   storage?(): Index & RowStorage<Row>;

@@ -79,8 +79,8 @@ function handleFrontendFrame(replica: Replica, link: FrontendLink, kind: number,
         : undefined;
     case serviceFrames.acknowledgement.kind:
       return replica.leases.acknowledge(link, serviceFrames.acknowledgement.read(body));
-    case serviceFrames.claim.kind:
-      return replica.leases.claim(link, serviceFrames.claim.read(body));
+    case serviceFrames.announcement.kind:
+      return replica.leases.addAnnouncement(link, serviceFrames.announcement.read(body));
     case serviceFrames.leaseEnd.kind:
       return replica.leases.end(link, serviceFrames.leaseEnd.read(body));
     case serviceFrames.surrender.kind:

@@ -22,7 +22,7 @@ import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import type { InvalidationScope } from "../../protocol/lease.ts";
 import { sampleStoreWith } from "../../storage/state-copy/copy.test-support.ts";
-import { computeWriteSet, itemsToClaim, OrderItemLookup, toInvalidationScope } from "./affected-items.ts";
+import { computeWriteSet, itemsToAnnounce, OrderItemLookup, toInvalidationScope } from "./affected-items.ts";
 import { LeaderTerm } from "./leader-term.ts";
 
 const nothingUnapplied = {
@@ -272,7 +272,7 @@ test("`OrderItemLookup` returns undefined instead of throwing if the order is mi
 
 test("the shortcut for invalidating cached items is not used for bundle components, or while items are being added or renamed", () => {
   const shop = openShop().market;
-  const toClaim = (
+  const toAnnounce = (
     ahead: Partial<typeof nothingUnapplied> = {},
     change: Partial<Pick<WriteSet, "all" | "lists">> = {},
   ) => {
@@ -281,12 +281,12 @@ test("the shortcut for invalidating cached items is not used for bundle componen
       change,
     );
     writeSet.items.add(itemId(1));
-    return itemsToClaim(writeSet)?.map(({ id }) => id);
+    return itemsToAnnounce(writeSet)?.map(({ id }) => id);
   };
-  assert.deepEqual(toClaim(), [1]);
+  assert.deepEqual(toAnnounce(), [1]);
   for (const pending of ["additions", "renames", "relinks"])
-    assert.equal(toClaim({ [pending]: 1 }), undefined);
-  for (const wider of ["all", "lists"]) assert.equal(toClaim({}, { [wider]: true }), undefined);
+    assert.equal(toAnnounce({ [pending]: 1 }), undefined);
+  for (const wider of ["all", "lists"]) assert.equal(toAnnounce({}, { [wider]: true }), undefined);
   shop.users.set(itemId(1), new Set([itemId(2)]));
-  assert.equal(toClaim(), undefined);
+  assert.equal(toAnnounce(), undefined);
 });

@@ -9,7 +9,7 @@ import { OperatingFailure } from "../../lib/failure.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import { type UnappliedEntries, WriteSet } from "../../market/core/write-set.ts";
-import type { ClaimableItem } from "../../market/items/claimed-items.ts";
+import type { AnnounceableItem } from "../../market/items/announced-items.ts";
 import type { Market } from "../../market/state/market.ts";
 import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { InvalidationScope } from "../../protocol/lease.ts";
@@ -74,18 +74,18 @@ export function computeWriteSet<C extends AnyCommand>(
 }
 
 /**
- * Returns the items that a log entry invalidates. If a front-end has claimed them all (acknowledged their invalidation
- * in advance), the leader need not wait for it. Returns `undefined` if claims cannot be used, because the entry may
+ * Returns the items that a log entry invalidates. If a front-end has announced them all (acknowledged their invalidation
+ * in advance), the leader need not wait for it. Returns `undefined` if announcements cannot be used, because the entry may
  * also make other cached replies stale, such as lists or bundles.
  */
-export function itemsToClaim(writeSet: WriteSet): readonly ClaimableItem[] | undefined {
+export function itemsToAnnounce(writeSet: WriteSet): readonly AnnounceableItem[] | undefined {
   if (writeSet.all || writeSet.lists) return undefined;
   // Earlier entries that are not applied yet may rename items, add them, or change the components of bundles. The
   // affected items then cannot be named reliably.
   if (writeSet.isPending("renames") || writeSet.isPending("relinks") || writeSet.isPending("additions"))
     return undefined;
   const { items, users } = writeSet.market;
-  const changed: ClaimableItem[] = [];
+  const changed: AnnounceableItem[] = [];
   for (const id of writeSet.items) {
     const item = items[id - 1];
     if (item === undefined || users.has(id)) return undefined;

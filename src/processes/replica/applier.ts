@@ -242,7 +242,7 @@ export class Applier {
     } catch (error) {
       throw error instanceof OperatingFailure ? error : new EntryError(index, batch.commands, error);
     }
-    const { replies, items, movements } = result;
+    const { replies, items, stockMovements } = result;
     applied.advance(index, market.position);
     onEntry({
       index,
@@ -254,7 +254,7 @@ export class Applier {
       journal: result.rows.journal,
     });
     const measuredWork = workPerMeasuredMs * (performance.now() - startedMs);
-    return Math.max(work, workPerExtraStockSource * movements.length, measuredWork);
+    return Math.max(work, workPerExtraStockSource * stockMovements.length, measuredWork);
   }
 
   #compactLogIfDue(): void {

@@ -35,7 +35,7 @@ export interface EntryTracerOwner {
  * client-supplied text.
  */
 function summarizeCommand(command: Command, market: Market) {
-  const items = schema.kindOf(command).claims?.(command) ?? [];
+  const items = schema.kindOf(command).announcedItems?.(command) ?? [];
   const quantities: readonly { readonly quantity: number }[] = ("lines" in command && command.lines) || [];
   const lines = items.map((item, i) => ({ item, quantity: quantities[i]?.quantity ?? 0 }));
   return {

@@ -4,7 +4,7 @@ import { emptyMarket } from "../../app/schema.ts";
 import { frontendId, itemId, type LogIndex, logIndex, position, term } from "../../lib/units.ts";
 import { combinePendingEffects } from "../../market/core/write-set.ts";
 import type { InvalidationScope, LeaseGrant } from "../../protocol/lease.ts";
-import { claimLimits, everySession } from "../../protocol/lease.ts";
+import { announcementLimits, everySession } from "../../protocol/lease.ts";
 import { serviceFrames } from "../../protocol/service.ts";
 import { computeWriteSet } from "./affected-items.ts";
 import { FakeConnection } from "./fake-connection.test-support.ts";
@@ -256,15 +256,15 @@ test("lease session numbers are never reused, not even in a later term", () => {
 });
 
 /**
- * Creates a lease table in which one front-end has claimed item 5 by name. A claim acknowledges the item's cache
+ * Creates a lease table in which one front-end has announced item 5 by name. An announcement acknowledges the item's cache
  * invalidation in advance. The returned `append` simulates a log entry that changes the given items.
  */
-function tableWithClaim() {
+function tableWithAnnouncement() {
   const made = createTable();
   const { table, frontend } = made;
   const one = frontend("a");
   one.ask(0);
-  table.claim(one.link, { session: 1, number: 1, keys: ["item5"] });
+  table.addAnnouncement(one.link, { session: 1, number: 1, keys: ["item5"] });
   const append = (index: number, ...ids: readonly number[]): void => {
     const items = ids.map((id) => ({ id: itemId(id), name: `Item${id}` }));
     const changed = { kind: "items", items: ids.map(itemId) } as const;
@@ -274,30 +274,30 @@ function tableWithClaim() {
 }
 
 test("the leader treats a cache invalidation as acknowledged by a front-end that had already stopped serving the affected items", () => {
-  const { leases, table, frontend, one, append } = tableWithClaim();
+  const { leases, table, frontend, one, append } = tableWithAnnouncement();
   const other = frontend("b");
   other.ask(0);
   append(1, 5);
-  table.endClaims();
+  table.endAnnouncements();
   assert.deepEqual([leases.calls, one.connection.frames.length], [["1 acknowledges 1"], 1]);
   one.ask(1);
   other.ask(2);
-  const { leaseGrant, invalidation, coveredInvalidation, claimsEnd } = serviceFrames;
+  const { leaseGrant, invalidation, coveredInvalidation, announcementsEnd } = serviceFrames;
   assert.deepEqual(
     [one, other].map(({ connection }) => connection.frames.map(({ kind }) => kind)),
     [
-      [leaseGrant.kind, coveredInvalidation.kind, claimsEnd.kind, leaseGrant.kind],
+      [leaseGrant.kind, coveredInvalidation.kind, announcementsEnd.kind, leaseGrant.kind],
       [leaseGrant.kind, invalidation.kind, leaseGrant.kind],
     ],
   );
 });
 
 test("the leader sends a front-end a cache invalidation unless the front-end has already invalidated all affected items", () => {
-  const cases: readonly ((made: ReturnType<typeof tableWithClaim>) => void)[] = [
+  const cases: readonly ((made: ReturnType<typeof tableWithAnnouncement>) => void)[] = [
     ({ append }) => append(1, 5, 6),
     ({ table }) => table.invalidate(logIndex(1), position(41), scope),
     ({ table, append }) => {
-      table.endClaims();
+      table.endAnnouncements();
       append(1);
     },
     ({ one, append }) => {
@@ -305,24 +305,24 @@ test("the leader sends a front-end a cache invalidation unless the front-end has
       append(1, 5);
     },
     ({ table, one, append }) => {
-      table.claim(one.link, { session: 2, number: 2, keys: [itemId(6)] });
+      table.addAnnouncement(one.link, { session: 2, number: 2, keys: [itemId(6)] });
       append(1, 6);
     },
     ({ table, one, append }) => {
-      const keys = Array.from({ length: claimLimits.itemsPerSession }, (_, i) => itemId(i + 1));
-      table.claim(one.link, { session: 1, number: 2, keys });
+      const keys = Array.from({ length: announcementLimits.itemsPerSession }, (_, i) => itemId(i + 1));
+      table.addAnnouncement(one.link, { session: 1, number: 2, keys });
       append(1, 5);
     },
   ];
   for (const run of cases) {
-    const made = tableWithClaim();
+    const made = tableWithAnnouncement();
     run(made);
     assert.deepEqual([made.leases.calls, made.one.invalidations().length], [[], 1]);
   }
 });
 
 test("the leader counts a front-end's early acknowledgement of a cache invalidation only once the previous invalidation is acknowledged", () => {
-  const { leases, state, table, one, append } = tableWithClaim();
+  const { leases, state, table, one, append } = tableWithAnnouncement();
   append(1, 6);
   append(2, 5);
   assert.deepEqual(leases.calls, []);

@@ -6,20 +6,24 @@
  * Each lease belongs to a session on one connection. When the connection ends, the session ends but the lease does not:
  * the front-end may not have noticed yet, and still answers from its cache. The log waits until that lease expires.
  *
- * A front-end may *claim* items that it is about to write, which acknowledges their invalidation in advance. An entry
- * that changes only claimed items is *covered*: the leader acknowledges it on the front-end's behalf. Messages about
- * claims are not sent on their own. They go out with the next message to that front-end, at the latest with the changed
+ * A front-end may *announce* items that it is about to write, which acknowledges their invalidation in advance. An entry
+ * that changes only announced items is *covered*: the leader acknowledges it on the front-end's behalf. Messages about
+ * announcements are not sent on their own. They go out with the next message to that front-end, at the latest with the changed
  * items or a lease renewal.
  */
 import { ByteWriter } from "../../lib/bytes.ts";
 import { ignoreOperatingFailure } from "../../lib/failure.ts";
 import { type OutgoingFrame, preEncodedFrame } from "../../lib/net/frame.ts";
 import { type LogIndex, logIndex, type Position, type Term } from "../../lib/units.ts";
-import { type ClaimableItem, type ClaimKey, isClaimed } from "../../market/items/claimed-items.ts";
+import {
+  type AnnounceableItem,
+  type AnnouncementKey,
+  isAnnounced,
+} from "../../market/items/announced-items.ts";
 import {
   type Acknowledgement,
-  type Claim,
-  claimLimits,
+  type Announcement,
+  announcementLimits,
   everySession,
   type InvalidationScope,
   type LeaseEnd,
@@ -79,10 +83,10 @@ interface LeaseSession {
   /** The log index of the latest invalidation sent to this holder, whether or not the holder must acknowledge it. */
   lastSent: LogIndex;
   /**
-   * The items that the front-end has claimed: it is about to write them, and has acknowledged their invalidation in
-   * advance. `through` is the number of its newest claim. Undefined if it has no claims.
+   * The items that the front-end has announced: it is about to write them, and has acknowledged their invalidation in
+   * advance. `through` is the number of its newest announcement. Undefined if it has no announcements.
    */
-  claims: { readonly keys: Set<ClaimKey>; through: number } | undefined;
+  announcements: { readonly keys: Set<AnnouncementKey>; through: number } | undefined;
 }
 
 export class LeaseTable {
@@ -115,8 +119,8 @@ export class LeaseTable {
     return this.#sessions.size;
   }
 
-  get hasClaims(): boolean {
-    for (const { claims } of this.#sessions.values()) if (claims !== undefined) return true;
+  get hasAnnouncements(): boolean {
+    for (const { announcements } of this.#sessions.values()) if (announcements !== undefined) return true;
     return false;
   }
 
@@ -165,7 +169,7 @@ export class LeaseTable {
       unacknowledged: undefined,
       lastUncovered: { index: logIndex(0), at: now },
       lastSent: logIndex(0),
-      claims: undefined,
+      announcements: undefined,
     };
     this.#sessions.set(link, created);
     this.#sendGrant(link, request, created, remainingMs, leaderTerm);
@@ -196,33 +200,36 @@ export class LeaseTable {
       held.unacknowledged = index < held.lastUncovered.index ? held.lastUncovered : undefined;
     }
     // Invalidations after `index` may have been sent too. If none of them awaits an acknowledgement, the front-end's
-    // claims cover them all, so acknowledge them as well.
+    // announcements cover them all, so acknowledge them as well.
     const includesCovered = held.unacknowledged === undefined && held.lastSent > index;
     this.#owner.leases.acknowledge(session, includesCovered ? held.lastSent : index);
   }
 
-  claim(link: LeaseLink, { session, number, keys }: Claim): void {
+  addAnnouncement(link: LeaseLink, { session, number, keys }: Announcement): void {
     const held = this.#sessions.get(link);
     if (held === undefined || held.number !== session) return;
-    held.claims ??= { keys: new Set(), through: number };
-    held.claims.through = number;
-    for (const key of keys) held.claims.keys.add(key);
-    if (held.claims.keys.size > claimLimits.itemsPerSession) this.#endClaims(link, held);
+    held.announcements ??= { keys: new Set(), through: number };
+    held.announcements.through = number;
+    for (const key of keys) held.announcements.keys.add(key);
+    if (held.announcements.keys.size > announcementLimits.itemsPerSession) this.#endAnnouncements(link, held);
   }
 
   /**
-   * Ends the claims of all front-ends. (With a claim, a front-end acknowledges in advance the invalidation of items
-   * that it is about to write.) Call this when all submitted commands have been appended to the log. Ending claims
-   * early is always safe.
+   * Ends the announcements of all front-ends. (With an announcement, a front-end acknowledges in advance the invalidation
+   * of items that it is about to write.) Call this when all submitted commands have been appended to the log. Ending
+   * announcements early is always safe.
    */
-  endClaims(): void {
-    for (const [link, session] of this.#sessions) this.#endClaims(link, session);
+  endAnnouncements(): void {
+    for (const [link, session] of this.#sessions) this.#endAnnouncements(link, session);
   }
 
-  #endClaims(link: LeaseLink, session: LeaseSession): void {
-    if (session.claims === undefined) return;
-    link.sendWithNext(serviceFrames.claimsEnd, { session: session.number, through: session.claims.through });
-    session.claims = undefined;
+  #endAnnouncements(link: LeaseLink, session: LeaseSession): void {
+    if (session.announcements === undefined) return;
+    link.sendWithNext(serviceFrames.announcementsEnd, {
+      session: session.number,
+      through: session.announcements.through,
+    });
+    session.announcements = undefined;
   }
 
   /** Penalizes the front-end if it delays writes: it gets no lease for a while. */
@@ -273,14 +280,14 @@ export class LeaseTable {
    * Tells every front-end with a lease to drop the cached items that an entry may change. Call this when the entry is
    * appended.
    *
-   * A front-end that has claimed all items in `toClaim` need not acknowledge the invalidation. If `toClaim` is
+   * A front-end that has announced all items in `toAnnounce` need not acknowledge the invalidation. If `toAnnounce` is
    * undefined, every front-end must acknowledge it.
    */
   invalidate(
     index: LogIndex,
     position: Position,
     scope: InvalidationScope,
-    toClaim?: readonly ClaimableItem[],
+    toAnnounce?: readonly AnnounceableItem[],
   ): void {
     if (scope.kind !== "items" || scope.items.length > 0) this.invalidations++;
     this.#encodeBuffer.reset();
@@ -289,10 +296,13 @@ export class LeaseTable {
     const sent = { index, at: this.#owner.now() };
     const acknowledging: number[] = [];
     for (const [link, session] of this.#sessions) {
-      const { claims, expiresAtMs } = session;
+      const { announcements, expiresAtMs } = session;
       session.lastSent = index;
       if (expiresAtMs <= sent.at) this.#expireSession(link);
-      else if (claims !== undefined && toClaim?.every((item) => isClaimed(claims.keys, item))) {
+      else if (
+        announcements !== undefined &&
+        toAnnounce?.every((item) => isAnnounced(announcements.keys, item))
+      ) {
         link.sendWithNext(encodedCoveredInvalidation, body);
         // The front-end has acknowledged this invalidation in advance, so the leader can pass that on to the log.
         // Acknowledgements are cumulative, so it does that only if no earlier one is outstanding.
@@ -334,9 +344,9 @@ export class LeaseTable {
     session.expiresAtMs = this.#owner.now() + remainingMs * leaseTimes.driftMargin;
     const { number, start } = session;
     const grant = { request, term, session: number, remainingMs, start };
-    // A front-end claims the items that it is about to write, and its reads of them wait until the claim ends. End all
-    // its claims with each grant, so that a refused or delayed write cannot block those reads for long.
-    this.#endClaims(link, session);
+    // A front-end announces the items that it is about to write, and its reads of them wait until the announcement ends.
+    // End all its announcements with each grant, so that a refused or delayed write cannot block those reads for long.
+    this.#endAnnouncements(link, session);
     link.send(serviceFrames.leaseGrant, grant);
   }
 

@@ -22,7 +22,7 @@ import type { ReadReply } from "../../protocol/service.ts";
 import { MemoryStore } from "../../storage/store/memory-store.ts";
 import type { OrdersPage } from "../../storage/store/port.ts";
 import { AppliedProgress } from "./applied-progress.ts";
-import { DrySales } from "./dry-sales.ts";
+import { DryOrders } from "./dry-orders.ts";
 import { type ReplicaReadContext, runQuery } from "./replica-reads.ts";
 
 const listQueue = new ListQueue(listQueryTimeSlices.replica);
@@ -77,7 +77,7 @@ function largeMarket(): ReplicaReadContext {
     applied,
     readPoint: () => Promise.resolve(),
     lists: listQueue,
-    drySales: new DrySales(market, store),
+    dryOrders: new DryOrders(market, store),
   };
 }
 
@@ -193,7 +193,7 @@ test("a replica that has no market yet refuses every read as unavailable", async
     applied,
     readPoint: () => Promise.resolve(),
     lists: listQueue,
-    drySales: new DrySales(market, new MemoryStore()),
+    dryOrders: new DryOrders(market, new MemoryStore()),
   };
   const queries: readonly Query[] = [
     { kind: "item", item: "FishCo" },

@@ -27,7 +27,7 @@ import { isItemQuery, type Query } from "../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../protocol/request-deadlines.ts";
 import type { OrdersPage, Store } from "../../storage/store/port.ts";
 import type { AppliedProgress } from "./applied-progress.ts";
-import type { DrySales } from "./dry-sales.ts";
+import type { DryOrders } from "./dry-orders.ts";
 import { buildOrderFilter } from "./order-filter.ts";
 import { isServable } from "./rules-upgrade.ts";
 
@@ -41,7 +41,7 @@ export interface ReplicaReadContext {
    */
   readPoint(): Promise<void>;
   readonly lists: ListQueue;
-  readonly drySales: DrySales;
+  readonly dryOrders: DryOrders;
 }
 
 /** Returns the order as it was at `position`. The order must have existed by then. */
@@ -51,7 +51,7 @@ function orderAsOf(position: Position, state: OrderState): OrderState {
 
 /** Runs a front-end's query against this replica's state. See the type `RunQuery` for the possible results. */
 export function runQuery(
-  { market, store, drySales }: ReplicaReadContext,
+  { market, store, dryOrders }: ReplicaReadContext,
   query: Query,
 ): Page | Promise<Page> | ListTask {
   const { position } = market;
@@ -107,7 +107,7 @@ export function runQuery(
         .answers([query.key])
         .then(([answer]) => (answer === undefined ? emptyPage : encodeRow(answer.position, varint().write)));
     case "dry-sale":
-      return drySales.answer(query.command);
+      return dryOrders.answer(query.command);
     default: {
       const { run, row, bytesMax } = present(
         schema.queries.find(({ name }) => name === query.kind),

@@ -41,14 +41,14 @@ import { LostLog } from "../../replication/log/lost-log.ts";
 import type { ReplicatedLog } from "../../replication/log/port.ts";
 import type { Shipper } from "../../storage/archive/shipping/shipper.ts";
 import type { Store } from "../../storage/store/port.ts";
-import { computeWriteSet, itemsToClaim, OrderItemLookup, toInvalidationScope } from "./affected-items.ts";
+import { computeWriteSet, itemsToAnnounce, OrderItemLookup, toInvalidationScope } from "./affected-items.ts";
 import { AppliedProgress } from "./applied-progress.ts";
 import { type AppliedEntry, Applier, type ApplierOwner } from "./applier.ts";
 import { ApplyPacer } from "./apply-pace.ts";
 import { BackgroundQueue } from "./background-queue.ts";
 import { type BootstrapCommandSource, Bootstrapper } from "./bootstrapper.ts";
 import { ChangeFeed } from "./change-feed.ts";
-import { DrySales } from "./dry-sales.ts";
+import { DryOrders } from "./dry-orders.ts";
 import { EntryTracer, type EntryTracerOwner } from "./entry-tracer.ts";
 import type { FrontendLink } from "./frontend-link.ts";
 import { LeaderTerm } from "./leader-term.ts";
@@ -237,7 +237,7 @@ export class Replica {
       applied: this.#appliedProgress,
       readPoint: () => this.#catchUpWithBarrier(),
       lists: new ListQueue(listQueryTimeSlices.replica),
-      drySales: new DrySales(market, store),
+      dryOrders: new DryOrders(market, store),
     };
     this.#applier = new Applier({
       log,
@@ -644,9 +644,9 @@ export class Replica {
     this.#lastProposedTerm = leaderTerm.term;
     this.#tracer?.appended(index, leaderTerm.position, commands);
     if (!this.leases.held) return;
-    const toClaim = this.leases.hasClaims ? itemsToClaim(writeSet) : undefined;
-    this.leases.invalidate(index, leaderTerm.position, toInvalidationScope(writeSet), toClaim);
-    if (this.#proposals.waiting === 0) this.leases.endClaims();
+    const toAnnounce = this.leases.hasAnnouncements ? itemsToAnnounce(writeSet) : undefined;
+    this.leases.invalidate(index, leaderTerm.position, toInvalidationScope(writeSet), toAnnounce);
+    if (this.#proposals.waiting === 0) this.leases.endAnnouncements();
   }
 
   async #catchUpWithBarrier(): Promise<void> {
@@ -655,7 +655,7 @@ export class Replica {
 
   #onEntryApplied(entry: AppliedEntry): void {
     const { index, term, commands, replies, proposed, items, journal } = entry;
-    this.#readContext.drySales.applied(commands);
+    this.#readContext.dryOrders.applied(commands);
     const hasRequests = !commands.every(isRoutineCommand);
     this.#options.shipper?.add(index, hasRequests);
     if (this.#leaderTerm?.term === term) this.#leaderTerm.applied(index, this.#market.position, items);

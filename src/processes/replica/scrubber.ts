@@ -3,7 +3,7 @@
  * background, to find damage before a query does. Nothing is stored, because every start scrubs again.
  *
  * A scrub is *urgent* if a replica has requested it, if it must confirm a finding, or if the start could not verify the
- * database. All others are *routine*, and yield to a sale and to the other replicas' scrubs for a limited time.
+ * database. All others are *routine*, and yield to a load peak and to the other replicas' scrubs for a limited time.
  */
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import type { ScrubStatus } from "../../protocol/process.ts";
@@ -15,7 +15,7 @@ const scrubTimes = {
   /** A routine scrub waits this long after a start and after heavy load, so that the rush is over. */
   calmMs: 60_000,
   everyMs: 12 * hourMs,
-  /** How long a due scrub yields to heavy load. The rest of `yieldMsMax` lets the replicas take turns in an endless sale. */
+  /** How long a due scrub yields to heavy load. The rest of `yieldMsMax` lets the replicas take turns in an endless load peak. */
   yieldToLoadMsMax: 40 * 60_000,
   yieldMsMax: hourMs,
   /** The pause after a scrub without a verdict. It doubles each time. */
@@ -108,7 +108,7 @@ export class Scrubber {
     if (this.#runningChecks > 0) {
       // A routine scrub also yields to a request, which it may have begun too early to answer.
       if (this.#isUrgent || !(yieldsToLoad || isUrgent)) return;
-      // A paused scrub would keep its copy of the state during the sale. So it ends, and later starts over.
+      // A paused scrub would keep its copy of the state during the load peak. So it ends, and later starts over.
       this.#isYielding = true;
       this.#owner.stopPacedCheck();
     } else if (nowMs >= this.#retryAtMs) {

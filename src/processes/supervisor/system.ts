@@ -417,7 +417,7 @@ async function openCluster(
   if (firstStart?.resumesCreation && shared?.definitionHash !== undefined && options.requested.market)
     options.writeBootstrapFile(join(directory, bootstrapFileName), options.requested.market);
   if (firstStart?.tokenHash !== undefined) storeTokenHash(directory, firstStart.tokenHash);
-  await hosts?.claimLog(opened);
+  await hosts?.recordLogOwner(opened);
   return opened;
 }
 

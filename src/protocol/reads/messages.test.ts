@@ -147,14 +147,14 @@ const samples: readonly Sample[] = [
   sample(service.reportAwaited, {}, 15, ""),
   sample(service.awaited, { position: position(300) }, 31, "ac02"),
   sample(service.wake, {}, 90, ""),
-  sample(service.claim, { session: 3, number: 4, keys: [itemId(5), "a"] }, 80, "03040005010161"),
+  sample(service.announcement, { session: 3, number: 4, keys: [itemId(5), "a"] }, 80, "03040005010161"),
   sample(
     service.coveredInvalidation,
     { index: logIndex(7), position: at, scope: { kind: "items", items: [itemId(5)] } },
     81,
     "070c0005",
   ),
-  sample(service.claimsEnd, { session: 3, through: 4 }, 82, "0304"),
+  sample(service.announcementsEnd, { session: 3, through: 4 }, 82, "0304"),
   sample(service.leaseRequest, { request: 4, session: 0 }, 21, "0400"),
   sample(
     service.leaseGrant,

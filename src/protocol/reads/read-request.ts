@@ -1,6 +1,6 @@
 /** The read requests that front-ends send to order replicas and catalogs, and their freshness requirements. */
 
-import { drySaleQuery } from "../../app/dry-sale.ts";
+import { dryOrderQuery } from "../../app/dry-order.ts";
 import { type FeatureQuery, schema } from "../../app/schema.ts";
 import type { CodecValue, Member, ValueOf } from "../../lib/codec.ts";
 import {
@@ -212,7 +212,7 @@ const storeQueries = [
    * its only row, or no row.
    */
   member("kind", "answered-at", 16, { key: hash }),
-  drySaleQuery,
+  dryOrderQuery,
 ] as const;
 
 export type Query = ItemQuery | OrdersQuery | OneOf<typeof storeQueries> | FeatureQuery;

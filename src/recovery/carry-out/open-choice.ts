@@ -83,9 +83,9 @@ async function openHistory(id: string, location: string): Promise<NamedHistory> 
   return { ...archive, id, location, restorations };
 }
 
-/** Opens the histories with sales that the restore cannot repeat, so that it can list them. */
+/** Opens the histories with irreversible changes that the restore cannot repeat, so that it can list them. */
 async function openHistoriesToCompare(choice: Choice, { facts }: Survey): Promise<NamedHistory[]> {
-  // "others" are the sales other than orders, such as shipments and refunds.
+  // "others" are the irreversible changes other than orders, such as shipments and refunds.
   const unrepeated = listUncarriedSources(choice, facts, ["orders", "others"]);
   const opened: NamedHistory[] = [];
   for (const { id, location } of facts.histories)

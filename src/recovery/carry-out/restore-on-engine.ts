@@ -57,9 +57,9 @@ export async function restoreOnEngine(
       // the source's location becomes ambiguous, so this must wait until the source has been read. `oldEnd` is `ID@INDEX`.
       const oldEnd =
         oldId !== undefined && record && (await archiveLogTail(archive, oldId, externalLogReader(url)));
-      // A market refuses to start if the archive has sales that it lacks, unless it has *accepted* going on without them.
-      // So the new market accepts the loss of the old one's entries up to `oldEnd`. And in case the swap fails, the old
-      // market accepts the loss of the new one's first snapshot, which is archived next.
+      // A market refuses to start if the archive has irreversible changes that it lacks, unless it has *accepted* going on
+      // without them. So the new market accepts the loss of the old one's entries up to `oldEnd`. And in case the swap
+      // fails, the old market accepts the loss of the new one's first snapshot, which is archived next.
       if (oldEnd) await storeAccepted(settings, newId, [oldEnd]);
       await storeAccepted(settings, oldId, [`${newId}@${base.index}`]);
       const replica = replicaId(present(replicas?.[0], "a replica").id);

@@ -70,7 +70,7 @@ export interface RestoreSource {
 
 /**
  * Only `recover` sets these. The restore repeats the erasures of `served`, the history that had real customers last, and of
- * `servedEarlier`, which had them before. It only lists the missing sales of the histories in `forked`.
+ * `servedEarlier`, which had them before. It only lists the missing irreversible changes of the histories in `forked`.
  */
 type RecoverOptions = Pick<ArchiveRestore, "served" | "servedEarlier" | "forked"> & {
   /** Whether the source or `served` is the market's log, with every acknowledged order. */

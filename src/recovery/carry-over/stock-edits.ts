@@ -17,7 +17,7 @@ const editKinds: readonly JournalChange["kind"][] = [
 /** A transfer between two locations that sell is neither a loss nor a delivery. */
 function editedUnits(change: JournalChange): readonly StockMovement[] {
   if (!editKinds.includes(change.kind)) return [];
-  const movements = schema.movements(change).filter(({ quantity }) => quantity !== 0);
+  const movements = schema.stockMovements(change).filter(({ quantity }) => quantity !== 0);
   const total = movements.reduce((sum, { quantity }) => sum + quantity, 0);
   return change.kind === "units-transferred" && total === 0 ? [] : movements;
 }

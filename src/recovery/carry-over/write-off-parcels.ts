@@ -188,7 +188,7 @@ function unitsOfUndoneChanges(restored: ReplayedMarket, outcomes: CarryOutcomes)
     const freesNoUnits = row.changes.some(({ kind }) => kind === "units-written-off");
     if (outcome !== "undone" || freesNoUnits) return [];
     return schema
-      .movements(change)
+      .stockMovements(change)
       .filter(({ quantity }) => quantity > 0)
       .map(({ id }) => ({ id, release: () => redo(laterChange) }));
   });

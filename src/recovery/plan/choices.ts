@@ -4,11 +4,12 @@
  *
  * For example, the log and the history A share orders 1 to 5, and then each took an order 6. Restoring A *gives up* (goes
  * on without) the log's order 6. Only the operator knows whether that order's customer was real, so each choice counts the
- * *sales* (orders, shipments, refunds and the like) that it loses. `facts.contents` has the counts of each readable source.
+ * *irreversible changes* (orders, shipments, refunds and the like) that it loses. `facts.contents` has the counts of each
+ * readable source.
  */
 import { hash } from "node:crypto";
 import { countOutcome, restorableSources } from "./count-outcome.ts";
-import type { Count, Facts, Sales } from "./facts.ts";
+import type { Count, Facts, IrreversibleCounts } from "./facts.ts";
 import { canContinue, isDisputed, isLocal, isPartlyUnread, withoutOptional } from "./queries.ts";
 
 /** `recover --json` prints this type, so the names of its fields cannot change. */
@@ -32,7 +33,7 @@ export interface Choice {
   readonly protects?: readonly string[];
   /** The value of `--until`: the time to restore to. */
   readonly untilMs?: number;
-  /** The numbers of sales that the choice keeps and loses. */
+  /** The numbers of irreversible changes that the choice keeps and loses. */
   readonly keeps: Count;
   readonly loses: Count;
   /**
@@ -123,12 +124,14 @@ export function offerEarlierTime(facts: Facts): readonly Choice[] {
     const atEnd = contents[location];
     const kept = atEnd?.atUntil;
     if (atEnd === undefined || kept === undefined || untilMs === undefined) return [];
-    // If the local data continues this history, it served the same customers, and may have sales that are not archived yet.
+    // If the local data continues this history, it served the same customers, and may have irreversible changes that are
+    // not archived yet.
     const mayHaveServed =
       isContinued && local in contents ? [local] : [undefined, ...sourcesAheadOf(facts, location)];
     return mayHaveServed.map((served) => {
       const restoreToEnd = offerRestore(facts, location, served);
-      const lost = (kind: keyof Sales): number => restoreToEnd.loses[kind] + (atEnd[kind] - kept[kind]);
+      const lost = (kind: keyof IrreversibleCounts): number =>
+        restoreToEnd.loses[kind] + (atEnd[kind] - kept[kind]);
       const isExact = restoreToEnd.loses.isExact && atEnd.isExact;
       return {
         ...restoreToEnd,

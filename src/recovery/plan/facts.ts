@@ -5,14 +5,14 @@
  * decide to go on without them. `recover --json` prints these types, so the names of their fields cannot change.
  */
 
-/** *Sales* is short for orders and all other changes that commit goods or money. A new price, for example, is no sale. */
-export interface Sales {
+/** *Irreversible changes* are orders and all other changes that commit goods or money. A new price, for example, is reversible. */
+export interface IrreversibleCounts {
   readonly orders: number;
   /** Holds, shipments, refunds, returns and cancellations. */
   readonly others: number;
 }
 
-export interface Count extends Sales {
+export interface Count extends IrreversibleCounts {
   /** False if something could not be read. The numbers are then lower bounds. */
   readonly isExact: boolean;
 }
@@ -25,13 +25,14 @@ export type RestorePoint = Readonly<{ atMs: number; position: number; nextOrder:
  * which has 8 orders. A and B forked after A's order 5, and B has given up A up to A's order 7. So choosing B loses 1 order.
  */
 export interface Contents extends Count {
-  /** The sales from before the fork with each source: `shared[B].orders` is 5. */
-  readonly shared: Readonly<Record<string, Sales>>;
+  /** The irreversible changes from before the fork with each source: `shared[B].orders` is 5. */
+  readonly shared: Readonly<Record<string, IrreversibleCounts>>;
   /**
-   * How far each source's decisions to give up histories reach in this one, in sales from the very first, shared ones
-   * included: `givenUpBy[B].orders` is 7. Only decisions about own or disputed histories (see `History`) are counted.
+   * How far each source's decisions to give up histories reach in this one, in irreversible changes from the very first,
+   * shared ones included: `givenUpBy[B].orders` is 7. Only decisions about own or disputed histories (see `History`) are
+   * counted.
    */
-  readonly givenUpBy?: Readonly<Record<string, Sales>>;
+  readonly givenUpBy?: Readonly<Record<string, IrreversibleCounts>>;
   /** The related sources of which this one is ahead: `[B]`, because B neither has order 8 nor has given it up. */
   readonly exceeds?: readonly string[];
   /** Whether the market descends from this history through restores. Absent if the local data could not be counted. */
@@ -41,7 +42,7 @@ export interface Contents extends Count {
   /** An archived history's last log index at the time of counting. */
   readonly lastIndex?: number;
   /** What an archived history holds at the time of `--until`, if it can be restored to that time. */
-  readonly atUntil?: (Sales & RestorePoint) | undefined;
+  readonly atUntil?: (IrreversibleCounts & RestorePoint) | undefined;
   /** Set only if the history is damaged: the time of its last readable change. The flag `--until` is `Facts.untilMs`. */
   readonly untilMs?: number | undefined;
 }

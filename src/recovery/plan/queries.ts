@@ -1,8 +1,8 @@
 /**
  * Answers questions about the facts that were gathered on disk, log and archive, and reads the values of `--undo`. A
- * *history* is one sequence of changes in the archive. *Sales* are orders, shipments, refunds and the like. A *source* is
- * "disk", "log", or a history's location. `Facts.contents` has the readable sources; `Facts.disk` and `Facts.log` are
- * statuses.
+ * *history* is one sequence of changes in the archive. *Irreversible changes* are orders, shipments, refunds and the like.
+ * A *source* is "disk", "log", or a history's location. `Facts.contents` has the readable sources; `Facts.disk` and
+ * `Facts.log` are statuses.
  */
 import type { Facts, History } from "./facts.ts";
 

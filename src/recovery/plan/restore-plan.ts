@@ -142,7 +142,8 @@ function planAcceptedLosses(facts: RestoreFacts): AcceptedLosses {
   for (const market of related) {
     // The unread part of a damaged history is not given up.
     if (market === undefined || market.beyondDamage !== undefined) continue;
-    // `--until 09:14` asks to drop everything after 09:14, and so all sales of a market that a restore created at 10:00.
+    // `--until 09:14` asks to drop everything after 09:14, and so all irreversible changes of a market that a restore
+    // created at 10:00.
     const isCreatedAfterUntil = market.restorations.some((each) => restoredAtMs(each) > untilMs);
     if (isCreatedAfterUntil) accepted[market.id] = market.lastIndex;
   }

@@ -1,6 +1,7 @@
 /**
- * Finds the *uncarried* sources: those whose sales (orders, shipments, refunds and the like) a chosen restore neither keeps
- * nor repeats, so that the operator is told of them. A *source* is "disk", "log", or an archived history's location:
+ * Finds the *uncarried* sources: those whose irreversible changes (orders, shipments, refunds and the like) a chosen
+ * restore neither keeps nor repeats, so that the operator is told of them. A *source* is "disk", "log", or an archived
+ * history's location:
  *
  *     ARCHIVE/M1      the only history of the market M1
  *     ARCHIVE/M2/A    two histories (*timelines*) of M2, which ran both on its data and on a copy of that data
@@ -11,17 +12,17 @@
  */
 import { parseTimelineLocation } from "../../storage/archive/reading/find-market.ts";
 import { type Choice, sourceOf } from "./choices.ts";
-import type { Contents, Facts, Sales } from "./facts.ts";
+import type { Contents, Facts, IrreversibleCounts } from "./facts.ts";
 import { isDeclaredTest, isLocal } from "./queries.ts";
 
 /** True for ARCHIVE/M2/A. False for ARCHIVE/M1, "disk" and "log". */
 const sharesItsFolder = (source: string): boolean => parseTimelineLocation(source).folder !== source;
 
-/** Considers only sales of these `kinds`, and leaves out the sources that the operator has declared to be test copies. */
+/** Considers only irreversible changes of these `kinds`, and leaves out the sources that the operator has declared to be test copies. */
 export function listUncarriedSources(
   choice: Choice,
   facts: Facts,
-  kinds: readonly (keyof Sales)[],
+  kinds: readonly (keyof IrreversibleCounts)[],
 ): readonly string[] {
   if (!choice.action.startsWith("restore")) return [];
   const restoredSource = sourceOf(choice);
@@ -33,12 +34,12 @@ export function listUncarriedSources(
     .filter((each) => isDeclaredTest(each, facts))
     .map(({ location }) => location);
   // A source with 8 orders, of which it shares 5 with a named source, has 3 orders beyond that source.
-  const hasSalesBeyondNamed = (contents: Contents): boolean =>
+  const hasChangesBeyondNamed = (contents: Contents): boolean =>
     kinds.some((kind) =>
       namedSources.every((named) => contents[kind] > (contents.shared[named]?.[kind] ?? 0)),
     );
   const isUncarried = (other: string, contents: Contents): boolean => {
-    if (declaredTestCopies.includes(other) || !hasSalesBeyondNamed(contents)) return false;
+    if (declaredTestCopies.includes(other) || !hasChangesBeyondNamed(contents)) return false;
     const isAhead = sourcesAhead.includes(other);
     // A history like M2/B matters if it began like the restored source. Being ahead proves that, and so does a shared
     // order.

@@ -117,7 +117,7 @@ export function explainWaysBack(
 function describeUncarriedSources(choice: Choice, facts: Facts): readonly string[] {
   // A restore compares its result with archived histories, unless it restores the disk or the log without a `served`.
   const comparesWithArchive = choice.source !== undefined || choice.served !== undefined;
-  // "others" are the sales other than orders: holds, shipments, refunds and cancellations.
+  // "others" are the irreversible changes other than orders: holds, shipments, refunds and cancellations.
   return listUncarriedSources(choice, facts, ["others"]).map((other) => {
     const advice =
       comparesWithArchive && !isLocal(other)
@@ -140,14 +140,16 @@ export function describeChoice(choice: Choice, survey: Survey): string {
       : "";
   // `accepts` lists what "continue" or "create" gives up. That includes the *disputed* histories, if any keep the market from starting.
   const givesUpDisputed = choice.accepts.length > 0 && facts.histories.some(isDisputed);
-  const laterSales = givesUpDisputed ? " Later changes of a copy that still runs are given up too." : "";
+  const laterChangesNote = givesUpDisputed
+    ? " Later changes of a copy that still runs are given up too."
+    : "";
   const lines = [
     ...describeAction(choice, survey),
     ...testCopies.map(
       (other) =>
         `Choose this only if ${sourceName(other)} was a test copy: keys that it revoked can work again, customers that it erased are not erased here, and units that it wrote off are on sale.`,
     ),
-    `Keeps ${describeOrderCount(keeps)}. Loses ${describeOrderCount(loses)}${otherLosses}.${laterSales}`,
+    `Keeps ${describeOrderCount(keeps)}. Loses ${describeOrderCount(loses)}${otherLosses}.${laterChangesNote}`,
     // "This history" is the chosen source, in which an earlier restore or choice was made.
     dropped > 0 && `Does not count ${countWithNoun(dropped, "order")} that this history gave up earlier.`,
     revived > 0 &&

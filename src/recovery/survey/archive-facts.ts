@@ -98,7 +98,7 @@ function toHistory(finding: ComparisonFinding, isSuccessorThatRanLater: boolean)
     end: lastComparedIndex,
     acceptWhole: valueForWholeHistory,
   } = finding;
-  // An unrelated market may have sold too, and the local market lacks those sales.
+  // An unrelated market may have sold too, and the local market lacks those irreversible changes.
   const kind = verdict.kind === "unrelated" ? "missing" : verdict.kind;
   return {
     id,

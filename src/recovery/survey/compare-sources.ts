@@ -1,20 +1,20 @@
 /**
  * Counts what the *sources* (the disk, the log and the archived histories) have in common. Each source has lists of
- * *marks*, numbers that identify its changes. *Sales* are `orders`, and `others` such as shipments. To *give up* changes is
- * to decide to go on without them. A source's *origin* has its market's id (`cluster`), and the restores that led to that
- * market.
+ * *marks*, numbers that identify its changes. *Irreversible changes* are `orders`, and `others` such as shipments. To *give
+ * up* changes is to decide to go on without them. A source's *origin* has its market's id (`cluster`), and the restores
+ * that led to that market.
  */
 
 import { areRelated, descendsFrom } from "../../storage/archive/reading/related-histories.ts";
-import type { Contents, Facts, Sales } from "../plan/facts.ts";
+import type { Contents, Facts, IrreversibleCounts } from "../plan/facts.ts";
 import type { MarkList } from "./mark-list.ts";
 import type { SourceOrigin } from "./source-origin.ts";
 
 export type SourceOrigins = ReadonlyMap<string, SourceOrigin | undefined>;
-/** `changes` are all rows of the feed, whether they are sales or not. */
-type Kind = keyof Sales | "changes";
+/** `changes` are all rows of the feed, whether they are irreversible or not. */
+type Kind = keyof IrreversibleCounts | "changes";
 
-/** The marks of a source's sales and of all its changes, oldest first. */
+/** The marks of a source's irreversible changes and of all its changes, oldest first. */
 export type Marks = Readonly<Record<Kind, MarkList>>;
 
 /** `untilMs` is a damaged history's last readable time. These four fields pass unchanged into the result. */
@@ -42,7 +42,7 @@ export function compareSources(
     const isRelated = (other: typeof origin): boolean => !!origin && !!other && areRelated(origin, other);
     const longestSharedPrefix = (kind: Kind, lists: readonly Marks[]): number =>
       Math.max(0, ...lists.map((other) => marks[kind].commonPrefixLength(other[kind])));
-    const sharedSales = (lists: readonly Marks[]): Sales => ({
+    const sharedIrreversible = (lists: readonly Marks[]): IrreversibleCounts => ({
       orders: longestSharedPrefix("orders", lists),
       others: longestSharedPrefix("others", lists),
     });
@@ -52,10 +52,10 @@ export function compareSources(
       isDamaged ||
       longestSharedPrefix("changes", [other.marks, ...listsGivenUpBy(name)]) < marks.changes.length;
     return {
-      ...{ ...countSales(marks), isExact: !isDamaged, ...details },
+      ...{ ...countIrreversible(marks), isExact: !isDamaged, ...details },
       isAncestor: isAncestor(sourceName, new Map(marked), origins),
-      shared: bySource((_, other) => sharedSales([other.marks])),
-      givenUpBy: bySource((name) => sharedSales(listsGivenUpBy(name))),
+      shared: bySource((_, other) => sharedIrreversible([other.marks])),
+      givenUpBy: bySource((name) => sharedIrreversible(listsGivenUpBy(name))),
       exceeds: marked
         .filter(([name]) => name !== sourceName && isRelated(origins.get(name)?.origin))
         .filter(([name, other]) => hasChangeLackedBy(name, other))
@@ -87,7 +87,7 @@ function isAncestor(
   });
 }
 
-export const countSales = ({ orders, others }: Marks): Sales => ({
+export const countIrreversible = ({ orders, others }: Marks): IrreversibleCounts => ({
   orders: orders.length,
   others: others.length,
 });

@@ -1,7 +1,7 @@
 /**
  * The last part of the survey, for `recover` only. It replays each *source*: the disk, the log, or a *history* (one
  * sequence of changes in the archive). For each row of the source's change feed, it lists an identifying number, the row's
- * *mark*. compare-sources.ts turns those lists into counts of *sales*: `orders`, and `others` such as shipments.
+ * *mark*. compare-sources.ts turns those lists into counts of *irreversible changes*: `orders`, and `others` such as shipments.
  *
  * To *give up* a history's changes is to decide to go on without them. A history is "clear" if the local market has all its
  * changes or has given them up. A clear history other than the market's own is *optional*: the market starts without it. A
@@ -47,7 +47,7 @@ import {
 } from "../sources/restore-progress.ts";
 import {
   compareSources,
-  countSales,
+  countIrreversible,
   type MarkedSource,
   type Marks,
   type SourceOrigins,
@@ -130,7 +130,8 @@ async function countSources(
     const localMarks = [...marked].flatMap(([name, { marks }]) =>
       reportsLackedChanges && isLocal(name) ? marks : [],
     );
-    // Sales that a choice's source has given up are subtracted from its losses. An optional history must not change those losses.
+    // Irreversible changes that a choice's source has given up are subtracted from its losses. An optional history must not
+    // change those losses.
     const givenUpIndexes = optional.includes(source) ? [] : listGivenUpIndexes(source, origins);
     return { ...(await readHistoryMarks(archive, givenUpIndexes, counting, localMarks)), atUntil };
   };
@@ -185,7 +186,7 @@ async function readMarks(
     marks.changes.push(mark);
     for (const change of row.changes) {
       if (change.kind === "order-placed") marks.orders.push(mark);
-      // A restore repeats shipments and refunds, though never orders. A repetition is no new sale.
+      // A restore repeats shipments and refunds, though never orders. A repetition is no new change.
       else if (isIrreversible(change) && !isFromRestore(row)) marks.others.push(mark);
     }
   }
@@ -265,8 +266,8 @@ async function countAtTime(
     const copy = await findStartingCopy(options);
     return await withScratchStore(options, async (store) => {
       const replayed = await replayToRestorePoint(options, copy, store);
-      const sales = countSales(await readMarks({ scratch, progress }, replayed));
-      return { ...sales, ...restorePointOf(replayed) };
+      const counts = countIrreversible(await readMarks({ scratch, progress }, replayed));
+      return { ...counts, ...restorePointOf(replayed) };
     });
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;

@@ -27,8 +27,8 @@ function once<Value>(compute: () => Promise<Value>): () => Promise<Value> {
 
 /**
  * Adds to the `basic` survey a *finding* (the result of a comparison) for each archived history, and for `recover` the
- * counts of each source's sales. `start` has the settings, and `cluster` the local market. Replays use the directory
- * `scratch`.
+ * counts of each source's irreversible changes. `start` has the settings, and `cluster` the local market. Replays use the
+ * directory `scratch`.
  */
 export function examineSources(
   basic: Survey,
@@ -69,7 +69,7 @@ export function examineSources(
     // The given-up histories are called `ignored`, after the flag `--ignore-archived`. Earlier decisions add to that flag.
     const givenUpEarlier = await readAccepted(start, cluster?.file.cluster);
     const ignored = [...new Set([...start.ignored, ...givenUpEarlier])];
-    // A choice gives up each history to the log index listed here. Listing before counting ensures that no uncounted sale
+    // A choice gives up each history to the log index listed here. Listing before counting ensures that no uncounted change
     // is given up.
     const endsByLocation = isThorough && archiveLocation ? await listHistoryEnds(archiveLocation) : undefined;
     const { archive, histories, isUncheckedCopy, ...archiveDetails } = await examineArchive(

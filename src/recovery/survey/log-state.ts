@@ -1,4 +1,4 @@
-/** Builds the market's state at the end of its log, so that its sales can be counted or the state can be restored. */
+/** Builds the market's state at the end of its log, so that its irreversible changes can be counted or the state can be restored. */
 
 import { mkdirSync } from "node:fs";
 import { present } from "../../lib/assert.ts";

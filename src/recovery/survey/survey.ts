@@ -1,7 +1,8 @@
 /**
  * The input (`Inquiry`) and the result of the survey, which examines disk, log and archive before a start or a recovery.
  * The *engine* is the etcd or PostgreSQL that holds a log. To *give up* an archived history is to decide to go on without it.
- * A *cluster file* has a market's id (`file.cluster`) and this host's replicas. *Sales* are orders, shipments and the like.
+ * A *cluster file* has a market's id (`file.cluster`) and this host's replicas. *Irreversible changes* are orders,
+ * shipments and the like.
  */
 import type { OpenedCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { LogRecord } from "../../replication/external/port/engine.ts";
@@ -12,7 +13,7 @@ import type { Facts } from "../plan/facts.ts";
 import type { StartContext } from "./start-context.ts";
 
 export interface Inquiry {
-  /** The caller; `witness` is a new host that checks the log against the archive. Only `recover` counts the sales. */
+  /** The caller; `witness` is a new host that checks the log against the archive. Only `recover` counts the irreversible changes. */
   readonly by: "up" | "witness" | "status" | "recover";
   /** The disk's cluster file. If the disk has none, a file without replicas may stand for the engine's market. */
   readonly cluster: OpenedCluster | undefined;

@@ -47,7 +47,7 @@ export function loadState(database: DatabaseSync): LoadedState {
 
 /**
  * Loads the market's state except for its items. The rows of the other tables are in `ranges`, by table name. They are
- * encoded, because both threads would otherwise hold a sale's 100,000 ended holds as objects. The caller must add all
+ * encoded, because both threads would otherwise hold a load peak's 100,000 ended holds as objects. The caller must add all
  * rows to the state, and validate the result with `restoreMarket` and `verifyLoadedRows`.
  */
 export function loadWithoutItems(

@@ -69,7 +69,7 @@ test("the SQLite and memory stores both return an order's adjustments, metadata,
     }
   }
   const feed = await findAllChanges(store, { through: market.position, limit: 100 });
-  const movements = feed.flatMap(({ changes }) => changes.flatMap((change) => schema.movements(change)));
+  const movements = feed.flatMap(({ changes }) => changes.flatMap((change) => schema.stockMovements(change)));
   assert.deepEqual(
     movements.flatMap(({ committed }) => committed ?? []),
     [4, 2, -2, -1],

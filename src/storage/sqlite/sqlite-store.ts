@@ -450,7 +450,7 @@ export class SqliteStore implements Store {
 
   /**
    * All orders wait for such a read. `#applyReader` starts only when the shared reader is found busy, because all replicas
-   * would otherwise start a thread at the same moment of a sale. While it is starting, the shared reader may answer too.
+   * would otherwise start a thread at the same moment of a load peak. While it is starting, the shared reader may answer too.
    */
   #readToApply<T>(read: (thread: ReadThread) => Promise<T>): Promise<T> {
     if (this.#applyReader === undefined && this.#reader.isIdle) return read(this.#reader);

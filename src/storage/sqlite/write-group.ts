@@ -178,11 +178,22 @@ export function appendOnlyWriters(
     orders: {
       add(order) {
         const { number, position, totalMinor, reference = null, customer = null, at } = order;
-        const isSale = order.side === "sell" ? 1 : null;
+        const isSellOrder = order.side === "sell" ? 1 : null;
         const hasLines = order.shape === "lines" ? 1 : null;
         const lines = JSON.stringify(order.lines.map(storedLine));
         const details = order.details === undefined ? null : JSON.stringify(order.details);
-        orders.add([number, position, isSale, hasLines, lines, totalMinor, reference, customer, at, details]);
+        orders.add([
+          number,
+          position,
+          isSellOrder,
+          hasLines,
+          lines,
+          totalMinor,
+          reference,
+          customer,
+          at,
+          details,
+        ]);
         indexes.orders.add(order);
         fulfillments.add(order);
       },

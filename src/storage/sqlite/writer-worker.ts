@@ -60,10 +60,10 @@ const sendReport = (message: ThreadReport): void => storePort.postMessage(messag
  */
 const catchUpPauseMs = 50;
 /**
- * A transaction with this many bytes of orders and holds shows that a sale is on. If the index of changes must read
- * the tables, it then takes only one step in each such pause, and catches up after the sale.
+ * A transaction with this many bytes of orders and holds shows a peak of load. If the index of changes must read
+ * the tables, it then takes only one step in each such pause, and catches up after the peak.
  */
-const sale = { bytes: 64 * 1024, pauseMs: 3_000 } as const;
+const peakLoad = { bytes: 64 * 1024, pauseMs: 3_000 } as const;
 
 /** How long a truncation of the write-ahead log waits for readers, and when it is tried again. */
 const truncation = { waitMs: 50, retryMs: 1_000 } as const;
@@ -76,7 +76,7 @@ let revenue: RevenueWriter;
 let search: SearchWriter;
 let changeIndex: ChangeIndexWriter;
 let isChangeIndexStopped = false;
-let saleUntilMs = 0;
+let peakUntilMs = 0;
 let catchUpTimer: NodeJS.Timeout | undefined;
 let truncationTimer: NodeJS.Timeout | undefined;
 let isDiskKnownFull = false;
@@ -107,8 +107,8 @@ const writerCalls = {
     writeGroup(group);
     // After an erasure, truncate the write-ahead log, because it still has old pages with the erased customer's texts.
     if (group.hasErasure && database !== undefined) truncateLog(database);
-    if (group.orders.length + group.rowBytes.length >= sale.bytes)
-      saleUntilMs = performance.now() + sale.pauseMs;
+    if (group.orders.length + group.rowBytes.length >= peakLoad.bytes)
+      peakUntilMs = performance.now() + peakLoad.pauseMs;
     scheduleCatchUp();
   },
   beginCopy: () => runCopyStep(() => stateCopyWriter.begin()),
@@ -154,15 +154,15 @@ const firstLagging = () =>
 function scheduleCatchUp(): void {
   const lagging = firstLagging();
   if (lagging === undefined) return;
-  const yieldsToSale =
-    lagging === changeIndex && !changeIndex.isRemembering && performance.now() < saleUntilMs;
+  const yieldsToPeak =
+    lagging === changeIndex && !changeIndex.isRemembering && performance.now() < peakUntilMs;
   catchUpTimer ??= setTimeout(
     () => {
       catchUpTimer = undefined;
       waitingCalls.push({ id: -1, name: "catchUp", args: [] });
       if (retryTimer === undefined) executeCalls();
     },
-    yieldsToSale ? sale.pauseMs : catchUpPauseMs,
+    yieldsToPeak ? peakLoad.pauseMs : catchUpPauseMs,
   );
 }
 

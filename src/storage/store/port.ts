@@ -49,7 +49,7 @@ export interface Snapshot {
   readonly index: LogIndex;
   readonly term: Term;
   /**
-   * The other tables, encoded and not yet validated (snapshot-state.ts). After a long sale they have a million rows,
+   * The other tables, encoded and not yet validated (snapshot-state.ts). After a long load peak they have a million rows,
    * which as objects would double the replica's memory.
    */
   readonly stateParts: readonly Uint8Array[];

@@ -192,7 +192,7 @@ export function* sampleEntries({
     { kind: "found", rules: latestRules, definition: sampleDefinition },
     { kind: "open-session" },
   ]);
-  // Lower some limits, so that a new session closes the previous one, and ended holds and purchase counts are soon
+  // Lower some limits, so that a new session closes the previous one, and ended holds and limit counts are soon
   // forgotten.
   market.rules = { ...market.rules, ...{ sessionsMax: 1, endedHoldTicks: 5, purchaseCountsKept: 1 } };
   for (;;) yield applied(trade());

@@ -74,9 +74,9 @@ function makeLikelyToSucceed(command: Command, sequence: number): Command {
   return { ...command, ...lines, ...("id" in command && { id: requestIdInSession(sequence) }) } as Command;
 }
 
-function netMovements(movements: readonly StockMovement[]): readonly string[] {
+function netStockMovements(stockMovements: readonly StockMovement[]): readonly string[] {
   const sums = Array.from(
-    Map.groupBy(movements, ({ id, location }) => `${id} ${location}`),
+    Map.groupBy(stockMovements, ({ id, location }) => `${id} ${location}`),
     ([key, own]) => {
       const fields = ["quantity", "held", "aside", "committed", "displaced"] as const;
       return `${key}: ${fields.map((field) => own.reduce((sum, each) => sum + (each[field] ?? 0), 0))}`;
@@ -105,22 +105,22 @@ test("over random commands, stock adds up at every location, and the change feed
         const {
           replies: [reply],
           rows,
-          movements,
+          stockMovements,
           items,
         } = shop.run([command]);
         assert.ok(reply !== undefined);
         assert.deepEqual(decodeReply(encodeReply(reply)), copy.runOne(command));
         // A payment that must be refunded ends its hold, which frees the units.
         if (reply.kind === "refused" && reply.refusal.reason !== "refund-due") assert.deepEqual(items, []);
-        else if (movements.some(({ location }) => location !== undefined)) done.add(command.kind);
+        else if (stockMovements.some(({ location }) => location !== undefined)) done.add(command.kind);
         const shown = [
-          ...rows.journal.flatMap(({ entries }) => entries.flatMap(schema.movements)),
-          ...rows.orders.flatMap((order) => orderPlaced.movements({ kind: "order-placed", order })),
+          ...rows.journal.flatMap(({ entries }) => entries.flatMap(schema.stockMovements)),
+          ...rows.orders.flatMap((order) => orderPlaced.stockMovements({ kind: "order-placed", order })),
           ...rows.cancellations.flatMap(({ order }) =>
-            orderCancelled.movements({ kind: "order-cancelled", ...shop.orderState(order) }),
+            orderCancelled.stockMovements({ kind: "order-cancelled", ...shop.orderState(order) }),
           ),
         ];
-        assert.deepEqual(netMovements(shown), netMovements(movements), command.kind);
+        assert.deepEqual(netStockMovements(shown), netStockMovements(stockMovements), command.kind);
         if (sequence % 20 === 0) copy = cloneThroughEncoding(shop);
       }
       const orders = shop.orders.map(({ number }) => shop.orderState(number));

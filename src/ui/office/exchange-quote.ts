@@ -14,11 +14,11 @@ import { paymentParts, taxesOf, taxKey } from "../../market/money/allocation/pay
 import { type FormValues, paymentFromForm } from "./form-values.ts";
 import { type Api, type Office, type Order, type SendRequest, withQuery } from "./office.ts";
 import {
+  basketRequestBody,
   type CarriedAmounts,
   computeAdjustments,
   listPrice,
   lookUpEnteredLines,
-  purchaseRequestBody,
   type Quote,
   type QuotedLine,
   readItem,
@@ -172,7 +172,7 @@ async function findWaitingListOffer(
 
 interface ExchangePreview {
   readonly path: string;
-  readonly body: ReturnType<typeof purchaseRequestBody> &
+  readonly body: ReturnType<typeof basketRequestBody> &
     ReturnType<typeof paymentFromForm> &
     Readonly<{
       return: RefundRequest["lines"];
@@ -204,7 +204,7 @@ export async function previewExchange(
   const exchange = {
     ...body,
     return: asked.lines,
-    ...purchaseRequestBody(purchase, values),
+    ...basketRequestBody(purchase, values),
     offer: offer?.id,
     from,
     ...paymentFromForm(values),

@@ -7,7 +7,7 @@ import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
 import { MovementReferenceField, wayLabels } from "./money-dialog.tsx";
 import { type Api, type OrderProps, useApiGet, useOffice } from "./office.ts";
-import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
+import { OrderFormFields, QuoteSummary, useFormValues } from "./order-form.tsx";
 import { originsOf, toPricedLines } from "./refund-preview.ts";
 import { ReturnFields, returnedLines, returnRequestBody } from "./returns.tsx";
 import { Afterwards, prepare, RefundSummary, readBalanceSentence } from "./review.tsx";
@@ -28,7 +28,7 @@ function NewUnitsFields({ order }: OrderProps): JSX.Element {
   const options = selling.map(({ name }) => [name, name] as const);
   return (
     <>
-      <PurchaseFields
+      <OrderFormFields
         label="New items"
         recorded={recordedTaxes(toPricedLines(order))}
         propose={(line, lines, hasOneTax) => known && proposeTaxes(line, lines, known, hasOneTax)}
@@ -76,7 +76,7 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
       summary: (
         <>
           <RefundSummary shown={shown.credit} result="Credit" />
-          <PurchaseSummary {...shown.quote} />
+          <QuoteSummary {...shown.quote} />
           {method && <p>This records that the whole difference changes hands {method}.</p>}
           {offer && <p>This uses the customer's offer from the waiting list.</p>}
           {from && <p>New units that lie on a shelf come from {from}.</p>}

@@ -11,12 +11,12 @@ import { DialogButton, Field, LocationField, NoteField } from "./forms.tsx";
 import { itemChangeBody } from "./item-change.ts";
 import { ItemFields } from "./item-form.tsx";
 import { productLink, renderAvailableUnits, termRows } from "./item-list.tsx";
-import { StockMovements } from "./movements.tsx";
 import { type Api, useApiGet, useApiList, useOffice, withQuery } from "./office.ts";
 import { DataTable, DescriptionList, Heading, itemLink, Link, orderLink, WhenLoaded } from "./pieces.tsx";
 import { SaleWarnings, saleLink } from "./sale-warnings.tsx";
 import { NewSaleDialog, useSalesOfItem } from "./sales.tsx";
 import { soldFigures } from "./sold-figures.ts";
+import { StockMovements } from "./stock-movements.tsx";
 
 type Item = Api["Item"];
 type LocationStock = Api["LocationStock"];

@@ -10,7 +10,7 @@ import {
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
 import { assumedPayment, handLabels, type Movement, methodLabels } from "./money-words.ts";
 import { type Api, type OrderProps, useOffice } from "./office.ts";
-import { useFormValues } from "./purchase-form.tsx";
+import { useFormValues } from "./order-form.tsx";
 import { reviewMoney } from "./review.tsx";
 
 export type PurchaseProps = OrderProps & { readonly purchase: Api["Purchase"] };

@@ -13,8 +13,8 @@ import {
 } from "./money-dialog.tsx";
 import { adviceFor, balanceSentence, type Movement, methodLabels } from "./money-words.ts";
 import { useOffice } from "./office.ts";
+import { useFormValues } from "./order-form.tsx";
 import { DataTable, Link, orderLink } from "./pieces.tsx";
-import { useFormValues } from "./purchase-form.tsx";
 import { refundRows } from "./refund-preview.ts";
 import { CorrectDialog } from "./refunds.tsx";
 import { reviewMoney } from "./review.tsx";

@@ -5,9 +5,9 @@ import { type FormValues, parseAmountField, paymentFromForm } from "./form-value
 import { DialogButton, Field, LocationField, type PreparedChange } from "./forms.tsx";
 import { movementRow, type NewMovement, PaidFields, wayLabels } from "./money-dialog.tsx";
 import { type Api, type Office, type Order, useApiGet, useOffice } from "./office.ts";
+import { OrderFormFields, QuoteSummary, useFormValues } from "./order-form.tsx";
 import { Receipt } from "./pieces.tsx";
-import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
-import { computeAdjustments, lookUpEnteredLines, purchaseRequestBody, readQuote } from "./quote.ts";
+import { basketRequestBody, computeAdjustments, lookUpEnteredLines, readQuote } from "./quote.ts";
 import { Afterwards, moneyAdvice, prepare, readBalanceSentence, recordMovements } from "./review.tsx";
 
 const ways = { ...wayLabels, parts: "partly by card, and partly in cash" };
@@ -77,7 +77,7 @@ export function NewOrderDialog(): JSX.Element {
       const lines = await lookUpEnteredLines(request, values);
       const purchase = { lines, adjustments: computeAdjustments(lines, values, caller.decimals) };
       const body = {
-        ...purchaseRequestBody(purchase, values),
+        ...basketRequestBody(purchase, values),
         ...paymentFromForm(values),
         ...(values.from && { from: [values.from] }),
       };
@@ -86,7 +86,7 @@ export function NewOrderDialog(): JSX.Element {
     const parts = partsFromForm(values, caller.decimals);
     return {
       summary: [
-        <PurchaseSummary {...shown} />,
+        <QuoteSummary {...shown} />,
         <p>
           Paid: <strong>{ways[values.paid as keyof typeof ways]}</strong>
         </p>,
@@ -111,7 +111,7 @@ export function NewOrderDialog(): JSX.Element {
         [paid === "parts" && moneyAdvice, takesGoods && handoverAdvice].filter(Boolean).join(" ") || undefined
       }
     >
-      <PurchaseFields label="Items" />
+      <OrderFormFields label="Items" />
       <Field
         label="Customer"
         name="customer"

@@ -21,7 +21,7 @@ export interface QuotedLine {
   readonly product?: string | undefined;
 }
 
-interface Purchase {
+interface Basket {
   readonly lines: readonly QuotedLine[];
   readonly adjustments: readonly Adjustment[];
 }
@@ -168,7 +168,7 @@ export async function readQuote(request: SendRequest, path: string, body: object
 }
 
 /** With `maxPriceMinor`, the market refuses the order if a price has risen since the user saw the summary. */
-export const purchaseRequestBody = ({ lines, adjustments }: Purchase, values: FormValues) => ({
+export const basketRequestBody = ({ lines, adjustments }: Basket, values: FormValues) => ({
   lines: lines.map(({ id, quantity, priceMinor }) => ({ id, quantity, maxPriceMinor: priceMinor })),
   adjustments,
   ...(values.customer && { customer: values.customer }),

@@ -328,7 +328,7 @@ test("the client gets the question about columns, and answers it for a count and
   assert.partialDeepStrictEqual(await client.countStock(sheet), { kind: "refused", problems });
   await client.countStock(sheet, { columns: { quantity: 3 } });
   const note = "SKU,Ordered,Qty Received,Unit Price\nPOT-1,10,6,4.10\n";
-  assert.equal((await client.importItems(note, { job: "edit" })).kind, "refused");
+  assert.equal((await client.importItems(note)).kind, "refused");
   await client.receiveDelivery("DN 2", note, { columns: { quantity: "Qty Received" } });
   assert.partialDeepStrictEqual(await client.item("Pot"), { item: { quantity: 99, priceMinor: 900 } });
 });

@@ -10,8 +10,8 @@ export const mutants: MutantTable = {
   },
   "purchases-counted-for-each-variant": {
     rule: "a customer's earlier purchases count for all variants of the product",
-    file: "features/customers/purchases.ts",
-    from: "subject.key,\n          customerId(market, given),",
+    file: "features/customers/limit-counts.ts",
+    from: "subject.key, customerId(market, given),",
     to: "line.id, customerId(market, given),",
   },
   "new-variant-not-announced": {

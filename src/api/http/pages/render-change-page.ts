@@ -89,7 +89,15 @@ export function attributionOf(
   return { ...(by && { by }), ...(note?.reference !== undefined && { note: note.reference }) };
 }
 
-export function movementForApi({ id, quantity, held, committed, location, aside, displaced }: StockMovement) {
+export function stockMovementForApi({
+  id,
+  quantity,
+  held,
+  committed,
+  location,
+  aside,
+  displaced,
+}: StockMovement) {
   return {
     id,
     quantity,
@@ -123,7 +131,7 @@ function renderChange(
   const { number, details } = schema
     .kindOfChange(change)
     .show(change, renderer, { position, at, confirmedHold });
-  const stock = schema.movements(change).map(movementForApi);
+  const stock = schema.stockMovements(change).map(stockMovementForApi);
   const attribution = attributionOf(actor, change);
   // A restore re-applies some changes, such as refunds, that the change feed has already shown. Show these copies with
   // the kind "change-carried", so that shops do not pay out a refund twice.

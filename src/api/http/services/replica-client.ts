@@ -102,14 +102,14 @@ export interface ReplicaClient {
    * Sends an encoded command to the leader. The caller must have checked `admission`. `settled` is called exactly once,
    * at the latest when the order timeout expires.
    *
-   * `toClaim` lists the items that the command changes, so that the cache can acknowledge their invalidation in
+   * `toAnnounce` lists the items that the command changes, so that the cache can acknowledge their invalidation in
    * advance. Pass it only if all of those items are known.
    */
   submit(
     nowMs: number,
     command: Uint8Array,
     settled: SubmissionCallback,
-    toClaim?: readonly ItemReference[],
+    toAnnounce?: readonly ItemReference[],
     observers?: CommandObservers,
   ): void;
   /** Sends a query. `onAnswer` is called exactly once: with rows, or with a failure by the deadline. */

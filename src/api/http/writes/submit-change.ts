@@ -115,8 +115,8 @@ export function submitChange(
   };
   const command = createCommand(identity);
   http.logged?.recordCommand(command);
-  const toClaim = schema.kindOf(command).claims?.(command);
-  context.replicas.submit(nowMs, encodeCommand(command), settled, toClaim, http.logged?.observers);
+  const toAnnounce = schema.kindOf(command).announcedItems?.(command);
+  context.replicas.submit(nowMs, encodeCommand(command), settled, toAnnounce, http.logged?.observers);
 }
 
 /**

@@ -16,7 +16,7 @@ import {
   returnInFeed,
 } from "../orders/fields/schemas.ts";
 import { ChangeReads, changeFilters } from "./change-reads.ts";
-import { exportMovements } from "./export-movements.ts";
+import { exportStockMovements } from "./export-stock-movements.ts";
 import { readOrderHistory } from "./order-history.ts";
 
 const listChangesRoute = route("GET /changes", {
@@ -72,7 +72,7 @@ const changeBeforeRestoreSchema = reply(
 export const api = featureApi({
   start: (context) => new ChangeReads(context, context.lease, context.pages),
   routes: [
-    withExport(listChangesRoute, { ...periodParameters, ...csvStyleParameters }, exportMovements),
+    withExport(listChangesRoute, { ...periodParameters, ...csvStyleParameters }, exportStockMovements),
     orderHistoryRoute,
   ],
   changes: {

@@ -36,10 +36,10 @@ import { admissionFields } from "../../services/waiting-room/ticket.ts";
 import { adjustmentsField, metadataChangeField, metadataField } from "../orders/fields/detail-fields.ts";
 import { restockField } from "../orders/fields/restock.ts";
 import {
+  basketOptionalFields,
+  basketRequiredFields,
   lineSchema,
   metadataReply,
-  purchaseOptionalFields,
-  purchaseRequiredFields,
   secret,
 } from "../orders/fields/schemas.ts";
 import {
@@ -225,11 +225,11 @@ export const holdReply = namedSchema(
       status: stringEnum("active", "confirmed", "released", "expired"),
       version: describe("Starts at 1, and increases whenever the lines change.", integer),
       lines: array(lineSchema("HoldLine", {}, {})),
-      ...purchaseRequiredFields,
+      ...basketRequiredFields,
       expiresAt: describe("The deadline for confirming the hold.", timestamp),
     },
     {
-      ...purchaseOptionalFields,
+      ...basketOptionalFields,
       metadata: metadataReply,
       endedAt: timestamp,
       offer: describe(

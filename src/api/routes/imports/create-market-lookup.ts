@@ -50,7 +50,7 @@ export function createMarketLookup(reads: TableReads): MarketLookup {
 
 function eventsOf(change: JournalChange, position: number): ItemEvent[] {
   const isEdit = change.kind === "item-added" || change.kind === "item-changed";
-  const moved = schema.movements(change).flatMap((movement) => {
+  const moved = schema.stockMovements(change).flatMap((movement) => {
     const {
       id,
       location = defaultLocation,

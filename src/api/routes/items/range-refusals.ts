@@ -1,7 +1,7 @@
 /** The messages of `out-of-range` refusals: each names the limit, and says what to do. */
 
 import { latestRules, rulesOf } from "../../../app/schema.ts";
-import { customerRules } from "../../../features/customers/purchases.ts";
+import { customerRules } from "../../../features/customers/limit-counts.ts";
 import { importRules } from "../../../features/imports/rules.ts";
 import type { OutOfRangeValue } from "../../../market/stock/stock-refusals.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";

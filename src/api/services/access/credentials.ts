@@ -111,23 +111,28 @@ export class Credentials {
    * The synchronous fast path for an ordinary buyer's token. If it returns undefined, the credential must go through
    * `verify`.
    */
-  tryVerifySync(claim: UnverifiedCredential, key: KeyRow): Identity | undefined {
-    const claims = claim.isBuyer && tryVerifyOrdinaryToken(claim.text, this.#hmacForKey(key), Date.now());
-    const identity = claims && this.#identifyBuyer(claims, key);
+  tryVerifySync(credential: UnverifiedCredential, key: KeyRow): Identity | undefined {
+    const payload =
+      credential.isBuyer && tryVerifyOrdinaryToken(credential.text, this.#hmacForKey(key), Date.now());
+    const identity = payload && this.#identifyBuyer(payload, key);
     return typeof identity === "object" ? identity : undefined;
   }
 
   /** Verifies a credential against the API key that it refers to. Resolves to the identity, or to an error message. */
-  async verify(authorization: string, claim: UnverifiedCredential, key: KeyRow): Promise<Identity | string> {
+  async verify(
+    authorization: string,
+    credential: UnverifiedCredential,
+    key: KeyRow,
+  ): Promise<Identity | string> {
     const secret = keySecret(this.#secretSource, key);
-    if (!claim.isBuyer)
-      return timingSafeEqual(hashSecret(claim.text), hashSecret(secret))
+    if (!credential.isBuyer)
+      return timingSafeEqual(hashSecret(credential.text), hashSecret(secret))
         ? this.#cacheIdentity(authorization, keyToActor(key))
         : unknownKeyMessage;
     const { verifyToken } = await import("./verify-token.ts");
-    const claims = await verifyToken(claim.text, secret, Date.now());
-    if (typeof claims === "string") return `The buyer's token ${claims}. Get a new one from the shop.`;
-    const identity = this.#identifyBuyer(claims, key);
+    const payload = await verifyToken(credential.text, secret, Date.now());
+    if (typeof payload === "string") return `The buyer's token ${payload}. Get a new one from the shop.`;
+    const identity = this.#identifyBuyer(payload, key);
     return typeof identity === "string"
       ? identity
       : this.#cacheIdentity(authorization, identity.actor, identity.expiresMs);
@@ -139,16 +144,16 @@ export class Credentials {
     return signer;
   }
 
-  #identifyBuyer(claims: Readonly<Record<string, unknown>>, key: KeyRow): Identity | string {
+  #identifyBuyer(payload: Readonly<Record<string, unknown>>, key: KeyRow): Identity | string {
     if (!key.scopes.includes("checkout") && !key.scopes.includes("admin"))
       return "A buyer's token must be signed with a key that has the scope checkout.";
-    const expiresMs = Number(claims.exp) * 1_000;
+    const expiresMs = Number(payload.exp) * 1_000;
     if (expiresMs > Date.now() + tokenLifetimeMsMax)
       return "A buyer's token must expire within a day; exp is in Unix seconds.";
-    const buyer = readValue(text, claims.sub, "The sub claim of a buyer's token");
+    const buyer = readValue(text, payload.sub, "The sub claim of a buyer's token");
     if ("status" in buyer) return `${buyer.message}.`;
     // Customer names are stored in Unicode NFC. Accepting another form could give this buyer somebody else's orders.
-    if (buyer.value !== claims.sub)
+    if (buyer.value !== payload.sub)
       return "The sub claim of a buyer's token must be in Unicode's normal form C.";
     return { actor: { key: { id: key.id, name: key.name }, buyer: buyer.value }, expiresMs };
   }

@@ -198,10 +198,10 @@ export class AccessGate implements Gate {
     return id === 0 || this.#accessCopy.canCheckKey(id, 0) ? this.#identityToCaller(read) : undefined;
   }
 
-  #tryVerifySync(claim: UnverifiedCredential): Caller | undefined {
-    const key = this.#accessCopy.key(claim.keyId);
+  #tryVerifySync(credential: UnverifiedCredential): Caller | undefined {
+    const key = this.#accessCopy.key(credential.keyId);
     if (key === undefined || !this.#accessCopy.canCheckKey(key.id, this.#context.now())) return undefined;
-    const identity = this.#credentials.tryVerifySync(claim, key);
+    const identity = this.#credentials.tryVerifySync(credential, key);
     return identity && this.#identityToCaller(identity);
   }
 

@@ -4,7 +4,7 @@ import { errors, jwtVerify } from "jose";
 /** How many seconds the shop's clock may be ahead of this machine's when it sets a token's not-before time (`nbf`). */
 const clockToleranceSeconds = 60;
 
-/** Verifies a buyer's token. Returns its claims, or a phrase that says what is wrong with it, such as "has expired". */
+/** Verifies a buyer's token. Returns its payload, or a phrase that says what is wrong with it, such as "has expired". */
 export async function verifyToken(
   token: string,
   secret: string,

@@ -17,7 +17,7 @@ import {
   repeatPortions,
   totalOf,
 } from "../allocation/portions.ts";
-import { type AmountsByAccount, type DebtAccount, DebtClaims } from "./debt-claims.ts";
+import { type AmountsByAccount, type DebtAccount, DebtsByReversal } from "./debts-by-reversal.ts";
 import { LineDebts } from "./line-debts.ts";
 import { type RefundOfReturn, ReturnDebts } from "./return-debts.ts";
 
@@ -46,7 +46,7 @@ export class InferredDebts {
   readonly #balances: OrderBalances;
   readonly #lines: readonly LineDebts[];
   readonly #refundsById = new Map<number, Refund>();
-  readonly #claims: DebtClaims;
+  readonly #debtsByReversal: DebtsByReversal;
   readonly #reversed = new Set<Refund>();
   readonly #debts = new ReturnDebts<Refund>();
   /** The reversed refunds that can be repeated exactly, because no other refund has taken their amounts since. */
@@ -58,7 +58,7 @@ export class InferredDebts {
     this.#balances = balances;
     this.#lines = balances.keptUnits.map((units) => new LineDebts(units));
     const { byPart } = this.#debts;
-    this.#claims = new DebtClaims([
+    this.#debtsByReversal = new DebtsByReversal([
       ...balances.keptUnits.map(
         (units): DebtAccount => ({
           kind: "line",
@@ -100,7 +100,7 @@ export class InferredDebts {
       this.#owedSinceCancellation === undefined
         ? { line: left, returns: this.#debts.total, cancellation: 0 }
         : { line: 0, returns: 0, cancellation: left };
-    for (const { refundId, account, amount } of this.#claims.shares()) {
+    for (const { refundId, account, amount } of this.#debtsByReversal.shares()) {
       const debt = Math.min(amount, left, limits[account.kind]);
       if (debt > 0) addTo(open, refundId, debt);
       limits[account.kind] -= debt;
@@ -112,14 +112,14 @@ export class InferredDebts {
   /** Like `OrderBalances.apply`, for any step. */
   apply(step: BalanceStep): readonly RefundedPortion[] {
     const { kind, refundId } = step;
-    if (kind === "reversal") this.#claims.uncover(this.#refundsById.get(refundId)?.covered);
+    if (kind === "reversal") this.#debtsByReversal.uncover(this.#refundsById.get(refundId)?.covered);
     if (step.isExplicit && kind !== "cancellation") return this.#applyExplicit(step);
-    const before = this.#claims.balances();
+    const before = this.#debtsByReversal.balances();
     this.#payAfterCancellation(step.refundMinor);
     if (kind === "cancellation") this.#owedSinceCancellation = 0;
     const portions = kind === "reversal" ? this.#applyReversal(step) : this.#infer(step);
-    if (kind === "reversal") this.#claims.open(refundId, before);
-    else this.#claims.pay(before, this.#refundsById.get(refundId)?.corrected?.step.refundId);
+    if (kind === "reversal") this.#debtsByReversal.open(refundId, before);
+    else this.#debtsByReversal.pay(before, this.#refundsById.get(refundId)?.corrected?.step.refundId);
     return portions;
   }
 
@@ -141,7 +141,7 @@ export class InferredDebts {
     const old = this.#refundsById.get(step.corrects ?? 0);
     const wasReversed = old !== undefined && this.#reversed.has(old);
     if (wasReversed) {
-      const closed = this.#claims.close(old.step.refundId);
+      const closed = this.#debtsByReversal.close(old.step.refundId);
       this.#debts.close(old, closed("returns"));
       for (const line of this.#lines) line.reinstate(old.root, closed("line", line.units.part));
       this.#balances.limitFreeable(old.root, closed("cancellation"));
@@ -165,7 +165,7 @@ export class InferredDebts {
     const excess = paidByPart(applied.portions);
     for (const [part, taken] of excess)
       excess.set(part, Math.min(taken, (reserved.get(part) ?? 0) - part.paid));
-    this.#refundsById.set(step.refundId, { ...refund, covered: this.#claims.cover(excess) });
+    this.#refundsById.set(step.refundId, { ...refund, covered: this.#debtsByReversal.cover(excess) });
     return applied.portions;
   }
 

@@ -24,7 +24,7 @@ import type { ItemReference } from "../../../market/items/item-reference.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { oldestServedRules } from "../../../market/versions.ts";
 import type { Hello } from "../../../protocol/hello.ts";
-import type { ClaimsEnd, Invalidation, LeaseGrant } from "../../../protocol/lease.ts";
+import type { AnnouncementsEnd, Invalidation, LeaseGrant } from "../../../protocol/lease.ts";
 import { Links, type Peer } from "../../../protocol/links.ts";
 import type { FrontendConfig, ProcessEvent } from "../../../protocol/process.ts";
 import type { Freshness, Query, ReadRequest } from "../../../protocol/reads/read-request.ts";
@@ -90,12 +90,12 @@ export interface LeaseHolder {
   surrender(nowMs: number, term: number): void;
   invalidated(nowMs: number, link: number, invalidation: Invalidation): void;
   /**
-   * Called before writes to these items are sent on this link. Tries to claim the items, that is, to acknowledge their
-   * cache invalidations in advance. Returns whether a claim was sent.
+   * Called before writes to these items are sent on this link. Tries to announce the items, that is, to acknowledge their
+   * cache invalidations in advance. Returns whether an announcement was sent.
    */
-  claim(nowMs: number, link: number, items: readonly ItemReference[]): boolean;
+  announce(nowMs: number, link: number, items: readonly ItemReference[]): boolean;
   covered(nowMs: number, link: number, invalidation: Invalidation): void;
-  claimsEnded(nowMs: number, link: number, end: ClaimsEnd): void;
+  announcementsEnded(nowMs: number, link: number, end: AnnouncementsEnd): void;
   changed(nowMs: number, link: number, at: Position, rows: readonly ItemRow[]): void;
   tick(nowMs: number): void;
 }
@@ -148,10 +148,10 @@ export class Replicas implements ReplicaClient {
    */
   #lastAwakeMs = 0;
   /**
-   * The items affected by commands submitted since the last flush. The next flush claims them: it acknowledges their
+   * The items affected by commands submitted since the last flush. The next flush announces them: it acknowledges their
    * cache invalidation in advance.
    */
-  #itemsToClaim: ItemReference[] = [];
+  #itemsToAnnounce: ItemReference[] = [];
   #resendsReported = 0;
   #rulesNotice: RulesNotice | undefined;
   #hasBackgroundWork = false;
@@ -300,25 +300,25 @@ export class Replicas implements ReplicaClient {
    * Submits a command to the leader. The caller must first ask `admission` whether there is room for it. `settled` is
    * called exactly once with the outcome, at the latest at the command's deadline.
    *
-   * `toClaim` is an optional optimisation, and must list every item that the command changes. The front-end then
+   * `toAnnounce` is an optional optimisation, and must list every item that the command changes. The front-end then
    * tells the leader that it has already invalidated those items in its cache, so the leader need not wait for that.
-   * Retries of the command do not repeat this claim.
+   * Retries of the command do not repeat this announcement.
    */
   submit(
     nowMs: number,
     command: Uint8Array,
     settled: SubmissionCallback,
-    toClaim?: readonly ItemReference[],
+    toAnnounce?: readonly ItemReference[],
     observers?: CommandObservers,
   ): void {
-    if (toClaim !== undefined) this.#itemsToClaim.push(...toClaim);
+    if (toAnnounce !== undefined) this.#itemsToAnnounce.push(...toAnnounce);
     if (this.#leader === undefined) observers?.watched?.step({ kind: "leader-awaited" });
     this.#outbox.submit(
       nowMs,
       command,
       observers === undefined
         ? settled
-        : this.#tracedSubmissions.add(observers, settled, toClaim !== undefined),
+        : this.#tracedSubmissions.add(observers, settled, toAnnounce !== undefined),
     );
     this.#scheduleFlush();
   }
@@ -412,8 +412,8 @@ export class Replicas implements ReplicaClient {
       case serviceFrames.coveredInvalidation.kind:
         leaseHolder.covered(nowMs, replica.link, serviceFrames.coveredInvalidation.read(body));
         return;
-      case serviceFrames.claimsEnd.kind:
-        leaseHolder.claimsEnded(nowMs, replica.link, serviceFrames.claimsEnd.read(body));
+      case serviceFrames.announcementsEnd.kind:
+        leaseHolder.announcementsEnded(nowMs, replica.link, serviceFrames.announcementsEnd.read(body));
         return;
       case serviceFrames.change.kind: {
         const { position, rows } = serviceFrames.change.read(body);
@@ -544,17 +544,17 @@ export class Replicas implements ReplicaClient {
   #flush(): void {
     this.#owner.beforeFlush();
     const nowMs = this.#owner.now();
-    if (this.#itemsToClaim.length > 0) this.#claimSubmittedItems(nowMs);
+    if (this.#itemsToAnnounce.length > 0) this.#announceSubmittedItems(nowMs);
     if (this.#outbox.hasOutgoing) this.#outbox.flush(nowMs, this.#sendSubmissions);
     if (this.#reads.hasOutgoing) this.#reads.flush(nowMs, this.#sendReadRequests);
   }
 
-  #claimSubmittedItems(nowMs: number): void {
-    const items = this.#itemsToClaim;
-    this.#itemsToClaim = [];
+  #announceSubmittedItems(nowMs: number): void {
+    const items = this.#itemsToAnnounce;
+    this.#itemsToAnnounce = [];
     const link = this.#leader?.link;
-    const isClaimed = link !== undefined && this.#owner.leaseHolder.claim(nowMs, link, items);
-    this.#tracedSubmissions.recordClaim(isClaimed);
+    const isAnnounced = link !== undefined && this.#owner.leaseHolder.announce(nowMs, link, items);
+    this.#tracedSubmissions.recordAnnouncement(isAnnounced);
   }
 
   /**

@@ -16,10 +16,10 @@ export class TracedSubmissions {
   /** The last attempt of each command that has a span, keyed by its correlation id, which all its attempts share. */
   readonly #attempts = new Map<number, { readonly link: number; readonly span: AttemptObserver }>();
   /**
-   * The traced requests whose items have not been claimed yet. (A claim tells the leader in advance that this front-end
-   * will not serve those items from its cache.) Each trace gets a step when the claim is sent.
+   * The traced requests whose items have not been announced yet. (An announcement tells the leader in advance that this
+   * front-end will not serve those items from its cache.) Each trace gets a step when the announcement is sent.
    */
-  #awaitingClaim: WatchedRequest[] = [];
+  #awaitingAnnouncement: WatchedRequest[] = [];
 
   get size(): number {
     return this.#commands.size;
@@ -35,10 +35,10 @@ export class TracedSubmissions {
    * Starts tracing a command that is submitted for a traced request. Returns a wrapper of the completion callback
    * `settled`, which also ends the tracing. The caller must submit the command with the wrapper instead of `settled`.
    */
-  add(observers: CommandObservers, settled: SubmissionCallback, claims: boolean): SubmissionCallback {
+  add(observers: CommandObservers, settled: SubmissionCallback, announces: boolean): SubmissionCallback {
     const { watched, span } = observers;
     const command: ObservedCommand = { watched, span };
-    if (claims && watched !== undefined) this.#awaitingClaim.push(watched);
+    if (announces && watched !== undefined) this.#awaitingAnnouncement.push(watched);
     const traced: SubmissionCallback = (result, nowMs) => {
       this.#commands.delete(traced);
       if (command.correlationId !== undefined) this.#attempts.delete(command.correlationId);
@@ -56,10 +56,11 @@ export class TracedSubmissions {
     for (const attempt of attempts) if (attempt?.link === link) attempt.span.endAttempt(error);
   }
 
-  recordClaim(isClaimed: boolean): void {
-    if (this.#awaitingClaim.length === 0) return;
-    if (isClaimed) for (const watched of this.#awaitingClaim) watched.step({ kind: "items-claimed" });
-    this.#awaitingClaim = [];
+  recordAnnouncement(isAnnounced: boolean): void {
+    if (this.#awaitingAnnouncement.length === 0) return;
+    if (isAnnounced)
+      for (const watched of this.#awaitingAnnouncement) watched.step({ kind: "items-claimed" });
+    this.#awaitingAnnouncement = [];
   }
 
   /**

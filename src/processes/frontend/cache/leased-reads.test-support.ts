@@ -9,7 +9,7 @@ import assert from "node:assert/strict";
 import type { CacheableRead, ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import { itemId, logIndex, position, term } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { type Claim, everySession, type InvalidationScope } from "../../../protocol/lease.ts";
+import { type Announcement, everySession, type InvalidationScope } from "../../../protocol/lease.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { type CacheFill, LeasedReads } from "./leased-reads.ts";
 
@@ -38,11 +38,11 @@ export class LeaseWorld {
   readonly reads: LeasedReads<string, Read>;
   readonly answeredReads: Read[] = [];
   /**
-   * The claims that the front-end has sent. A claim acknowledges an item's cache invalidation in advance. The simulated
-   * leader ignores claims. Each test decides which log entries they cover, and when they end.
+   * The announcements that the front-end has sent. An announcement acknowledges an item's cache invalidation in advance. The simulated
+   * leader ignores announcements. Each test decides which log entries they cover, and when they end.
    */
-  readonly claims: Claim[] = [];
-  acceptsClaims = true;
+  readonly announcements: Announcement[] = [];
+  acceptsAnnouncements = true;
   readonly #startedReads: Read[] = [];
   nowMs = 0;
   #term = 1;
@@ -71,7 +71,8 @@ export class LeaseWorld {
           this.#sendToLeader(link, () => {
             if (session === everySession || this.#holder?.session === session) this.#holder = undefined;
           }),
-        sendClaim: (_, claim) => this.acceptsClaims && this.claims.push(claim) > 0,
+        sendAnnouncement: (_, announcement) =>
+          this.acceptsAnnouncements && this.announcements.push(announcement) > 0,
         request: (asking) => this.#pendingFills.push(asking),
         show: (read, content) => this.#checkAnswer(read, content),
         fail: (read) => this.#finishRead(read, "failed"),

@@ -14,10 +14,10 @@
  * is answered from a minimum log position or later. That answer is new enough however long it takes, even if the lease
  * ends meanwhile.
  *
- * There is one exception to step 2. Before it sends a write, a front-end may *claim* the write's items, which
- * acknowledges their invalidation in advance (claims.ts). The entry may then be committed before the cache drops those
- * items. So a read of claimed items waits for the claims that were open when the read began. It ignores later claims,
- * because their entries are committed after the read began.
+ * There is one exception to step 2. Before it sends a write, a front-end may *announce* the write's items, which
+ * acknowledges their invalidation in advance (announcements.ts). The entry may then be committed before the cache drops those
+ * items. So a read of announced items waits for the announcements that were open when the read began. It ignores later
+ * announcements, because their entries are committed after the read began.
  *
  * When the lease ends, the cache is cleared, and all waiting reads are repeated without a lease, even those with a
  * request in flight. They could otherwise wait for ever, for an entry that the old leader appended but never committed.
@@ -27,19 +27,19 @@ import type { CacheableRead, ItemReadResult } from "../../../api/http/reads/item
 import { cacheLimits } from "../../../api/http/request/limits.ts";
 import type { HeldLease } from "../../../api/http/services/read-positions.ts";
 import type { Position } from "../../../lib/units.ts";
-import { claimKeys } from "../../../market/items/claimed-items.ts";
+import { announcementKeys } from "../../../market/items/announced-items.ts";
 import type { ItemReference } from "../../../market/items/item-reference.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type {
   Acknowledgement,
-  Claim,
-  ClaimsEnd,
+  Announcement,
+  AnnouncementsEnd,
   Invalidation,
   LeaseGrant,
   LeaseRequest,
 } from "../../../protocol/lease.ts";
-import { claimLimits, everySession } from "../../../protocol/lease.ts";
-import { Claims, type ClaimWaiter } from "./claims.ts";
+import { announcementLimits, everySession } from "../../../protocol/lease.ts";
+import { Announcements, type AnnouncementWaiter } from "./announcements.ts";
 import { Lease, type LeaseChange, type LeaseLeader } from "./lease.ts";
 import {
   type CachedUrlsFunction,
@@ -65,10 +65,10 @@ export interface LeasedReadsOwner<Reader> {
   sendAcknowledgement(link: number, acknowledgement: Acknowledgement): void;
   sendEnd(link: number, session: number): void;
   /**
-   * Sends the leader a claim, which acknowledges in advance the cache invalidation for items that this front-end is
+   * Sends the leader an announcement, which acknowledges in advance the cache invalidation for items that this front-end is
    * about to write. Returns false, and sends nothing, if the link's queue is full.
    */
-  sendClaim(link: number, claim: Claim): boolean;
+  sendAnnouncement(link: number, announcement: Announcement): boolean;
   /**
    * Sends the request for a cache miss to a catalog or replica. The owner must then call `completeFill` exactly once.
    */
@@ -98,10 +98,10 @@ interface PendingRead<Reader> {
   readonly cacheable: CacheableRead;
   readonly deadlineMs: number;
   /**
-   * The number of the newest open claim (claims.ts) when this read began. The read may have to wait for that claim to
-   * end. It is 0 if no claim was open, or if the read has already waited.
+   * The number of the newest open announcement (announcements.ts) when this read began. The read may have to wait for that
+   * announcement to end. It is 0 if no announcement was open, or if the read has already waited.
    */
-  readonly claim: number;
+  readonly announcement: number;
 }
 
 /**
@@ -125,11 +125,11 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   readonly #lease = new Lease();
   /**
    * The cached replies. A cached reply may be served only while the lease is valid (`holds`) and none of its items has
-   * a pending write (`isClaimed`).
+   * a pending write (`isAnnounced`).
    */
   readonly cache: ReplyCache<Reply>;
   readonly #waitingReads = new WaitingReads<PendingRead<Reader>>();
-  readonly #claims = new Claims();
+  readonly #announcements = new Announcements();
   /**
    * One callback for each read in flight that relies on the lease but bypasses the cache. They are called if the lease
    * is lost.
@@ -144,7 +144,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   }
 
   get waiting(): number {
-    return this.#waitingReads.size + this.#claims.waiting;
+    return this.#waitingReads.size + this.#announcements.waiting;
   }
 
   /** Whether the lease is valid at `nowMs`. If so, a read that began before `nowMs` may be answered from the cache. */
@@ -169,13 +169,13 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   }
 
   /**
-   * Whether this cached reply contains an item that this front-end is currently writing (has claimed; see claims.ts).
+   * Whether this cached reply contains an item that this front-end is currently writing (has announced; see announcements.ts).
    */
-  isClaimed(slot: CacheSlot<Reply>): boolean {
-    const { newest } = this.#claims;
-    if (newest === 0 || slot.unclaimedAt === newest) return false;
-    if (this.#claims.includesAny(slot.content?.rows ?? [])) return true;
-    slot.unclaimedAt = newest;
+  isAnnounced(slot: CacheSlot<Reply>): boolean {
+    const { newest } = this.#announcements;
+    if (newest === 0 || slot.unannouncedAt === newest) return false;
+    if (this.#announcements.includesAny(slot.content?.rows ?? [])) return true;
+    slot.unannouncedAt = newest;
     return false;
   }
 
@@ -196,37 +196,37 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   ): CacheSlot<Reply> | undefined {
     const key = this.cache.keyOf(cacheable);
     const slot = key === undefined ? undefined : this.cache.find(key);
-    if (slot !== undefined && !this.isClaimed(slot)) {
+    if (slot !== undefined && !this.isAnnounced(slot)) {
       this.cache.touch(slot);
       return slot;
     }
-    const read = { reader, cacheable, deadlineMs, claim: this.#claims.newest };
+    const read = { reader, cacheable, deadlineMs, announcement: this.#announcements.newest };
     // Fetch an uncached item at once, even while this front-end has writes pending. Only the fetched row can tell
     // whether one of those writes concerns the item.
-    if (read.claim === 0 || (slot === undefined && cacheable.kind !== "page"))
+    if (read.announcement === 0 || (slot === undefined && cacheable.kind !== "page"))
       this.#awaitValue(nowMs, read, key);
-    else this.#readAfterClaims(nowMs, read);
+    else this.#readAfterAnnouncements(nowMs, read);
     return undefined;
   }
 
-  #readAfterClaims(nowMs: number, read: PendingRead<Reader>): void {
+  #readAfterAnnouncements(nowMs: number, read: PendingRead<Reader>): void {
     const resume = (resumedMs: number): void => {
       const key = this.cache.keyOf(read.cacheable);
       const slot = key === undefined ? undefined : this.cache.find(key);
-      if (slot?.content === undefined) return this.#awaitValue(resumedMs, { ...read, claim: 0 }, key);
+      if (slot?.content === undefined) return this.#awaitValue(resumedMs, { ...read, announcement: 0 }, key);
       this.cache.touch(slot);
       return this.#owner.show(read.reader, slot.content, 0);
     };
-    this.#resumeAfterClaim(nowMs, read.claim, {
+    this.#resumeAfterAnnouncement(nowMs, read.announcement, {
       resume,
       leaseLost: () => this.#owner.leaseLost(read.reader),
     });
   }
 
-  #resumeAfterClaim(nowMs: number, claim: number, waiter: ClaimWaiter): void {
-    if (!this.#claims.isOpen(claim)) waiter.resume(nowMs);
-    else if (this.#claims.waiting >= cacheLimits.waitingReads) waiter.leaseLost();
-    else this.#claims.wait(claim, waiter);
+  #resumeAfterAnnouncement(nowMs: number, announcement: number, waiter: AnnouncementWaiter): void {
+    if (!this.#announcements.isOpen(announcement)) waiter.resume(nowMs);
+    else if (this.#announcements.waiting >= cacheLimits.waitingReads) waiter.leaseLost();
+    else this.#announcements.wait(announcement, waiter);
   }
 
   #awaitValue(nowMs: number, read: PendingRead<Reader>, key: CacheKey | undefined): void {
@@ -250,7 +250,8 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
 
   whenCurrent(nowMs: number, current: (at: Position) => void, leaseLost: () => void): void {
     const resume = (): void => current(this.cache.acknowledged);
-    if (this.use(nowMs)) this.#resumeAfterClaim(nowMs, this.#claims.newest, { resume, leaseLost });
+    if (this.use(nowMs))
+      this.#resumeAfterAnnouncement(nowMs, this.#announcements.newest, { resume, leaseLost });
     else leaseLost();
   }
 
@@ -297,19 +298,19 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     catalogUntilMs: number,
   ): void {
     for (const read of this.#waitingReads.release(key, content.position, content.rows.some(usesOtherItems))) {
-      if (read.claim === 0 || this.#isUnaffectedByClaims(content))
+      if (read.announcement === 0 || this.#isUnaffectedByAnnouncements(content))
         this.#owner.show(read.reader, content, catalogUntilMs);
-      else this.#readAfterClaims(nowMs, read);
+      else this.#readAfterAnnouncements(nowMs, read);
     }
   }
 
   /**
    * Whether a fetched item can be served without waiting for this front-end's pending writes. That is so if no pending
-   * write has claimed the item, and the item has not been invalidated since it was read.
+   * write has announced the item, and the item has not been invalidated since it was read.
    */
-  #isUnaffectedByClaims({ position, rows }: ItemReadResult): boolean {
+  #isUnaffectedByAnnouncements({ position, rows }: ItemReadResult): boolean {
     const [row] = rows;
-    if (row === undefined || this.#claims.includesAny(rows)) return false;
+    if (row === undefined || this.#announcements.includesAny(rows)) return false;
     return this.cache.isUnchanged(position, [row.id], false);
   }
 
@@ -344,34 +345,35 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
 
   /**
    * Acknowledges in advance the cache invalidations for items that this front-end is about to write, so that the leader
-   * can commit the writes without waiting for it. Returns whether this claim was sent, which requires a valid lease on
+   * can commit the writes without waiting for it. Returns whether this announcement was sent, which requires a valid lease on
    * this link. The caller sends the writes next.
    */
-  claim(nowMs: number, link: number, items: readonly ItemReference[]): boolean {
+  announce(nowMs: number, link: number, items: readonly ItemReference[]): boolean {
     const session = this.#lease.sessionOnLink(link);
     if (session === undefined || !this.holds(nowMs)) return false;
-    const keys = claimKeys(items);
-    if (keys.length === 0 || keys.length > claimLimits.itemsPerClaim) return false;
-    // Record the claim only if it was sent. Otherwise the leader would never end it, and reads would wait for it for
+    const keys = announcementKeys(items);
+    if (keys.length === 0 || keys.length > announcementLimits.itemsPerAnnouncement) return false;
+    // Record the announcement only if it was sent. Otherwise the leader would never end it, and reads would wait for it for
     // ever. Recording it after sending is safe, because no bytes leave before this method returns.
-    if (!this.#owner.sendClaim(link, { session, number: this.#claims.next, keys })) return false;
-    this.#claims.add(keys);
+    if (!this.#owner.sendAnnouncement(link, { session, number: this.#announcements.next, keys }))
+      return false;
+    this.#announcements.add(keys);
     return true;
   }
 
   /**
    * Applies a cache invalidation without acknowledging it, because this front-end has already acknowledged it in
-   * advance (see `claim`).
+   * advance (see `announce`).
    */
   covered(nowMs: number, link: number, entry: Invalidation): void {
     this.#applyLeaseChanges(this.#lease.expire(nowMs));
     if (this.#lease.sessionOnLink(link) !== undefined) this.cache.invalidate(entry.position, entry.scope);
   }
 
-  claimsEnded(nowMs: number, link: number, { session, through }: ClaimsEnd): void {
+  announcementsEnded(nowMs: number, link: number, { session, through }: AnnouncementsEnd): void {
     this.#applyLeaseChanges(this.#lease.expire(nowMs));
     if (this.#lease.sessionOnLink(link) !== session) return;
-    for (const waiter of this.#claims.end(through)) waiter.resume(nowMs);
+    for (const waiter of this.#announcements.end(through)) waiter.resume(nowMs);
   }
 
   /**
@@ -426,11 +428,11 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
       }
       this.cache.clear();
       const reads = this.#waitingReads.clear();
-      const afterClaims = this.#claims.clear();
+      const afterAnnouncements = this.#announcements.clear();
       if (change.notifyLeader) this.#owner.sendEnd(change.link, change.session);
       this.#owner.sessionEnded(change.session);
       for (const { reader } of reads) this.#owner.leaseLost(reader);
-      for (const waiter of afterClaims) waiter.leaseLost();
+      for (const waiter of afterAnnouncements) waiter.leaseLost();
       const bypassing = [...this.#leaseLostCallbacks];
       this.#leaseLostCallbacks.clear();
       for (const onLeaseLost of bypassing) onLeaseLost();

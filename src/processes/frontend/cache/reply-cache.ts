@@ -63,10 +63,10 @@ export interface CacheSlot<Reply> extends LruNode<CacheSlot<Reply>> {
   /** The rendered HTTP reply for `content`. The code that sends the reply stores it here; the cache only clears it. */
   reply: Reply | undefined;
   /**
-   * Caches the check that `content` has no claimed items (claims.ts). This is the number of the newest claim at the
-   * last successful check, or 0 if there was none. leased-reads.ts sets it, and the cache resets it.
+   * Caches the check that `content` has no announced items (announcements.ts). This is the number of the newest
+   * announcement at the last successful check, or 0 if there was none. leased-reads.ts sets it, and the cache resets it.
    */
-  unclaimedAt: number;
+  unannouncedAt: number;
   /** The URLs under which `byUrl` finds this slot. */
   urls: readonly string[];
   /** The estimated memory use of `content` and `reply`, in bytes. */
@@ -376,7 +376,7 @@ export class ReplyCache<Reply> {
       usesOtherItems: false,
       content: undefined,
       reply: undefined,
-      unclaimedAt: 0,
+      unannouncedAt: 0,
       urls: [],
       contentBytes: 0,
       ...unlinkedLruNode,
@@ -399,7 +399,7 @@ export class ReplyCache<Reply> {
   #storeContent(slot: CacheSlot<Reply>, content: ItemReadResult): void {
     this.#emptySlot(slot);
     slot.content = content;
-    slot.unclaimedAt = 0;
+    slot.unannouncedAt = 0;
     slot.usesOtherItems = content.rows.some(usesOtherItems);
     this.#filledSetFor(slot).add(slot);
     const dependencies = dependencyItemIds(slot.key, content);

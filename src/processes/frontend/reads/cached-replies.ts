@@ -95,7 +95,7 @@ export function createCachedUrlsFunction(resource: string): CachedUrlsFunction {
 }
 
 export interface CacheContext {
-  readonly leased: Pick<LeasedReads<PreparedReply, unknown>, "use" | "isClaimed" | "cache">;
+  readonly leased: Pick<LeasedReads<PreparedReply, unknown>, "use" | "isAnnounced" | "cache">;
   readonly renderer: Renderer;
   readonly metrics: Metrics;
   readonly gate: Gate;
@@ -155,7 +155,7 @@ export function createReplyFinder({ leased, renderer, metrics, gate, now }: Cach
   const isUsable = (
     slot: CacheSlot<PreparedReply> | undefined,
   ): slot is CacheSlot<PreparedReply> & { content: ItemReadResult } =>
-    slot?.content !== undefined && !leased.isClaimed(slot);
+    slot?.content !== undefined && !leased.isAnnounced(slot);
   const publicSlot = (
     url: string,
     full: CacheSlot<PreparedReply> | undefined,

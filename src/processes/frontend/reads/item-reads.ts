@@ -35,7 +35,7 @@ import type { Position } from "../../../lib/units.ts";
 import { isHidden } from "../../../market/items/item-table.ts";
 import { cleanName, foldName } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import type { Acknowledgement, Claim, LeaseRequest } from "../../../protocol/lease.ts";
+import type { Acknowledgement, Announcement, LeaseRequest } from "../../../protocol/lease.ts";
 import type { Freshness, Query } from "../../../protocol/reads/read-request.ts";
 import { serviceFrames } from "../../../protocol/service.ts";
 import type { Replicas } from "../backends/replicas.ts";
@@ -244,8 +244,8 @@ export class ItemReads implements ItemReader, LeasedReadsOwner<ItemRead> {
     this.#services.replicas.send(link, serviceFrames.acknowledgement, acknowledgement);
   }
 
-  sendClaim(link: number, claim: Claim): boolean {
-    return this.#services.replicas.send(link, serviceFrames.claim, claim);
+  sendAnnouncement(link: number, announcement: Announcement): boolean {
+    return this.#services.replicas.send(link, serviceFrames.announcement, announcement);
   }
 
   sendEnd(link: number, session: number): void {

@@ -83,11 +83,11 @@ export class FakeLeases {
         if (held?.number === session) held.acknowledged = index;
         break;
       }
-      case serviceFrames.claim.kind: {
-        // A claim is a front-end's advance acknowledgement of a cache invalidation. This fake leader always sends
-        // ordinary invalidations instead, so it ends each claim at once.
-        const { session, number } = serviceFrames.claim.read(body);
-        connection.send(serviceFrames.claimsEnd, { session, through: number });
+      case serviceFrames.announcement.kind: {
+        // An announcement is a front-end's advance acknowledgement of a cache invalidation. This fake leader always sends
+        // ordinary invalidations instead, so it ends each announcement at once.
+        const { session, number } = serviceFrames.announcement.read(body);
+        connection.send(serviceFrames.announcementsEnd, { session, through: number });
         return;
       }
       case serviceFrames.leaseEnd.kind:

@@ -5,7 +5,7 @@
  */
 
 import { readItemRows } from "../../../api/http/reads/decoding.ts";
-import { decideDrySale, drySaleRow } from "../../../app/dry-sale.ts";
+import { decideDryOrder, dryOrderRow } from "../../../app/dry-order.ts";
 import type { Command } from "../../../app/schema.ts";
 import {
   apply,
@@ -260,7 +260,7 @@ export class FakeMarket {
           ? write([], itemsTable.row.write)
           : { ...this.#changesPage(query, at), more: false };
       case "dry-sale":
-        return write([decideDrySale(this.#market, query.command, this.#storedRows)], drySaleRow.write);
+        return write([decideDryOrder(this.#market, query.command, this.#storedRows)], dryOrderRow.write);
       default: {
         const kind = present(
           schema.queries.find(({ name }) => name === query.kind),

@@ -35,7 +35,7 @@ export interface HostRecord {
   readonly isStopped?: boolean;
   /** The runs in the records that the host has last read. */
   readonly sees?: readonly string[];
-  /** The name of the unreachable host from which this run has claimed the lead. See hosts/leader-claim.ts. */
+  /** The name of the unreachable host from which this run has taken the lead. See hosts/leader-takeover.ts. */
   readonly claimedFrom?: string | undefined;
 }
 

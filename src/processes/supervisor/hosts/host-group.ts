@@ -39,8 +39,8 @@ import { clockToleranceMs } from "./fitness.ts";
 import { twinAdvice, twinProblem } from "./host-identity.ts";
 import { hostMetrics } from "./host-metrics.ts";
 import { HostRegistry, type KnownHost, proofWait } from "./host-registry.ts";
-import { hostOfReplica, LeaderClaim, type ReplicaView } from "./leader-claim.ts";
 import { type ArchiveWitness, LeaderEligibility } from "./leader-eligibility.ts";
+import { hostOfReplica, LeaderTakeover, type ReplicaView } from "./leader-takeover.ts";
 import { OtherHosts } from "./other-hosts.ts";
 import { routeRequest } from "./route-request.ts";
 import { awaitsState, StateRecovery } from "./state-recovery.ts";
@@ -74,7 +74,9 @@ export class HostGroup implements RemoteHosts {
   readonly #otherHosts: OtherHosts;
   readonly #registry: HostRegistry;
   readonly #eligibility: LeaderEligibility;
-  readonly #claim = new LeaderClaim(async (host) => (await this.#otherHosts.statusOf(host)) !== undefined);
+  readonly #takeover = new LeaderTakeover(
+    async (host) => (await this.#otherHosts.statusOf(host)) !== undefined,
+  );
   readonly recovery: StateRecovery;
   readonly #server: ControlServer;
   #upHostNames = new Set<string>();
@@ -88,7 +90,7 @@ export class HostGroup implements RemoteHosts {
     this.#options = options;
     this.#server = server;
     const { deployment, witness } = options;
-    this.#eligibility = new LeaderEligibility(witness, this.#claim);
+    this.#eligibility = new LeaderEligibility(witness, this.#takeover);
     this.recovery = new StateRecovery(supervisor, { ...deployment, url, restores: witness !== undefined });
     this.#engine = observeEngine(openEngine(url), (words) =>
       this.#warn(options.name, `the engine that keeps the log: ${words}`),
@@ -283,7 +285,7 @@ export class HostGroup implements RemoteHosts {
       isDraining: supervisor.isDraining,
       knownRules: latestRules,
       run: layout.run,
-      claimedFrom: this.#claim.from,
+      claimedFrom: this.#takeover.from,
     };
   }
 
@@ -301,7 +303,7 @@ export class HostGroup implements RemoteHosts {
     }
     this.recovery.poll();
     const { obstacle } = this.#eligibility;
-    const { from } = this.#claim;
+    const { from } = this.#takeover;
     if (from !== undefined && from !== self.claimedFrom)
       this.#warn(name, `this new host cannot reach the leader on the host ${from}, and takes the lead`);
     if (obstacle !== undefined && obstacle !== before) this.#warn(name, obstacle);

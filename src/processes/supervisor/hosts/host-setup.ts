@@ -12,12 +12,12 @@ import { allocateHostIdentity, defaultHostName } from "./host-identity.ts";
 import { detectOwnAddress } from "./own-address.ts";
 import {
   beginLog,
-  claimLog,
   hasMarket,
   isBootstrapped,
   isRestored,
   readMarketToJoin,
   readSharedTokenHash,
+  recordLogOwner,
   requireUnusedLog,
   storeSharedTokenHash,
 } from "./shared-market.ts";
@@ -115,8 +115,8 @@ export class HostSetup {
     return beginLog(this.#flags.url, cluster);
   }
 
-  claimLog({ file, secret }: OpenedCluster): Promise<void> {
-    return claimLog(this.#flags.url, file, secret);
+  recordLogOwner({ file, secret }: OpenedCluster): Promise<void> {
+    return recordLogOwner(this.#flags.url, file, secret);
   }
 
   /**

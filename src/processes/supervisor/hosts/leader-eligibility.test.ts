@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import type { HostRecord } from "../data-directory/host-record.ts";
 import type { KnownHost } from "./host-registry.ts";
-import { LeaderClaim } from "./leader-claim.ts";
 import { type ArchiveWitness, LeaderEligibility } from "./leader-eligibility.ts";
+import { LeaderTakeover } from "./leader-takeover.ts";
 
 const hostRecord = (id: number, changes: Partial<HostRecord>): HostRecord => ({
   ...{ name: `host-${id}`, address: "127.0.0.1", controlPort: 1, beat: 0, highestPosition: 100 },
@@ -94,8 +94,8 @@ const isolatedLeader = otherHost({ reaches: [11] });
 
 /** A starting host whose replica follows order-11. `sync` returns the replica's rating after ten further syncs. */
 function startNewcomer(isAnswered = false) {
-  const claim = new LeaderClaim(async () => isAnswered);
-  const eligibility = new LeaderEligibility(undefined, claim);
+  const takeover = new LeaderTakeover(async () => isAnswered);
+  const eligibility = new LeaderEligibility(undefined, takeover);
   const sync = async (others = [isolatedLeader], self: Partial<HostRecord> = {}, view: object = {}) => {
     let rating: unknown;
     for (let i = 0; i < 10; i++) {
@@ -105,30 +105,30 @@ function startNewcomer(isAnswered = false) {
     }
     return rating;
   };
-  return { claim, sync };
+  return { takeover, sync };
 }
 
 test("a new host claims the lead from an unreachable one once, and names it until it has long been absent", async (t) => {
-  const { claim, sync } = startNewcomer();
+  const { takeover, sync } = startNewcomer();
   assert.equal(await sync(), "claim");
   assert.equal(await sync([isolatedLeader], {}, { leader: 1 }), "fit");
   let nowMs = Math.ceil(performance.now()) + 600_000;
   t.mock.method(performance, "now", () => nowMs);
   assert.equal(await sync(), "fit", "it has lost the lead again");
   await sync([]);
-  assert.equal(claim.from, "host-11");
+  assert.equal(takeover.from, "host-11");
   nowMs += 121_000;
   await sync([]);
-  assert.equal(claim.from, undefined);
+  assert.equal(takeover.from, undefined);
 });
 
 test("once the deposed host has stopped cleanly, the next deploy may use its name at once", async () => {
-  const { claim, sync } = startNewcomer();
+  const { takeover, sync } = startNewcomer();
   await sync();
   await sync([isolatedLeader], {}, { leader: 1 });
-  assert.equal(claim.from, "host-11");
+  assert.equal(takeover.from, "host-11");
   await sync([{ ...isolatedLeader, isUp: false, record: { ...isolatedLeader.record, isStopped: true } }]);
-  assert.equal(claim.from, undefined);
+  assert.equal(takeover.from, undefined);
 });
 
 test("no claim comes from a host that reaches the leader, lags, drains, faces two connected hosts, or was deposed", async () => {

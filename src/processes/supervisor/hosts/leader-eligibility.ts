@@ -8,7 +8,7 @@ import { newHostPosition } from "../data-directory/highest-position.ts";
 import type { HostRecord } from "../data-directory/host-record.ts";
 import { hasBetterConnectedCandidate, hasSuccessor, isClockOutlier } from "./fitness.ts";
 import { type KnownHost, recordStaleAfterMs } from "./host-registry.ts";
-import { isDeposed, type LeaderClaim, type ReplicaView } from "./leader-claim.ts";
+import { isDeposed, type LeaderTakeover, type ReplicaView } from "./leader-takeover.ts";
 
 /**
  * A replica counts as poorly connected only if it appears so in this many consecutive syncs, because a new process
@@ -49,7 +49,7 @@ const leadershipObstacles = {
 const isEstablishedHost = ({ record }: KnownHost): boolean => record.highestPosition !== newHostPosition;
 
 export class LeaderEligibility {
-  readonly #claim: LeaderClaim | undefined;
+  readonly #takeover: LeaderTakeover | undefined;
   readonly #startedAt = performance.now();
   /**
    * For each replica, the number of consecutive `evaluate` calls that found another replica to be reachable from more
@@ -72,8 +72,8 @@ export class LeaderEligibility {
   #obstacle: string | undefined;
 
   /** With `archive`, a new host always needs a witness, even if the records of all earlier hosts are gone. */
-  constructor(archive?: ArchiveWitness, claim?: LeaderClaim) {
-    this.#claim = claim;
+  constructor(archive?: ArchiveWitness, takeover?: LeaderTakeover) {
+    this.#takeover = takeover;
     this.#archive = archive;
   }
 
@@ -139,13 +139,13 @@ export class LeaderEligibility {
         return [id, rounds >= poorlyConnectedRoundsMin || givesWay ? "last-resort" : "fit"];
       }),
     );
-    const claiming = this.#claim?.evaluate(
+    const takingOver = this.#takeover?.evaluate(
       self,
       others,
       replicas,
       (id) => ratings.get(id) === "fit" && this.#poorlyConnectedRounds.get(id) === 0,
     );
-    return claiming === undefined ? ratings : ratings.set(claiming, "claim");
+    return takingOver === undefined ? ratings : ratings.set(takingOver, "claim");
   }
 
   async #askArchive(): Promise<void> {

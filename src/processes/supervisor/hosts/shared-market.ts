@@ -271,7 +271,7 @@ export function replaceMarket(
  * another market. Does nothing if there is no log at all, because the replicas then refuse to use that server, and
  * print recovery advice.
  */
-export function claimLog(url: string, file: ClusterFile, secret: string): Promise<void> {
+export function recordLogOwner(url: string, file: ClusterFile, secret: string): Promise<void> {
   return withEngine(url, async (engine) => {
     const log = await engine.read();
     if (log === undefined) return;

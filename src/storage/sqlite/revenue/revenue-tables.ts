@@ -15,7 +15,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import { addCash, type CashTotals, cashTotals } from "../../../market/revenue/cash-totals.ts";
 import { type ExactSum, toExactSum } from "../../../market/revenue/exact-sum.ts";
-import { SalesByItem } from "../../../market/revenue/item-sums.ts";
+import { RevenueByItem } from "../../../market/revenue/item-sums.ts";
 import { addTotals, type RevenueSums, type RevenueTotals } from "../../../market/revenue/revenue-sums.ts";
 import { addTaxTotals, type TaxEntry, zeroTaxTotals } from "../../../market/revenue/tax-totals.ts";
 import { prepareArrays, prepareColumn } from "../tables/statements.ts";
@@ -156,7 +156,7 @@ export function revenueAdder(database: DatabaseSync): (sums: RevenueSums, mark: 
   const getPieces = prepareColumn(database, `SELECT sums ${ofSpan}`);
   const removePieces = database.prepare(`DELETE ${ofSpan}`);
   const insertPiece = database.prepare("INSERT INTO item_sales (level, span, sums) VALUES (?, ?, ?)");
-  const itemSums = new SalesByItem();
+  const itemSums = new RevenueByItem();
   const merge = (pieces: readonly Uint8Array[]): Uint8Array =>
     pieces.length === 1 ? (pieces[0] as Uint8Array) : itemSums.merge(pieces);
 

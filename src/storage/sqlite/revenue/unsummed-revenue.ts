@@ -29,7 +29,7 @@ import type { RevenueWatermark } from "./revenue-tables.ts";
 export const revenueWorkLimits = {
   /**
    * The revenue sums are saved to the database once about this many order lines have been summed in memory. Until then,
-   * each report has to read those orders itself.
+   * reports have to sum those orders themselves.
    */
   stored: 8_192,
   /** Roughly how many order lines one transaction may sum while the stored revenue sums are catching up. */
@@ -153,8 +153,7 @@ export function createRevenueSummer(
       for (const row of rows.iterate(mark[table], end?.[table] ?? position) as Iterable<RefundColumns>) {
         if (unsummed.work >= workEnd) return false;
         const number = orderNumberOf(database, row);
-        const found = known.get(number) ?? lookUp(number);
-        known.set(number, found);
+        const found = known.getOrInsertComputed(number, lookUp);
         for (const refund of present(found.refunds.get(row.position), `a refund of order ${number}`))
           sums.addRefund(found.state, refund);
         unsummed.work += revenueWorkLimits.lookUp + countParts(found.state.order.lines);

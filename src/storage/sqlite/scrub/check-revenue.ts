@@ -7,7 +7,7 @@
 import type { DatabaseSync } from "node:sqlite";
 import { fnv1a } from "../../../lib/fnv.ts";
 import type { ExactSum } from "../../../market/revenue/exact-sum.ts";
-import { SalesByItem } from "../../../market/revenue/item-sums.ts";
+import { RevenueByItem } from "../../../market/revenue/item-sums.ts";
 import type { RevenueSums } from "../../../market/revenue/revenue-sums.ts";
 import type { TaxEntry } from "../../../market/revenue/tax-totals.ts";
 import {
@@ -67,7 +67,7 @@ function addComputedSums({ quarters, cash, taxes }: RevenueSums, to: Fingerprint
 
 class Fingerprint {
   value = 0n;
-  readonly #items = new SalesByItem();
+  readonly #items = new RevenueByItem();
 
   add<Name extends string>(key: string, amounts: Readonly<Record<Name, ExactSum>>): void {
     const seed = fnv1a(key);

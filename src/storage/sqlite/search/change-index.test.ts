@@ -83,7 +83,7 @@ function scan(feed: readonly ChangeRow[], filter: ChangesFilter): readonly Chang
     .map((row) => ({
       ...row,
       changes: row.changes.filter((change) => {
-        const moves = schema.movements(change).some(({ id }) => id === item);
+        const moves = schema.stockMovements(change).some(({ id }) => id === item);
         const reprices =
           "formerPriceMinor" in change && "item" in change && Reflect.get(Object(change.item), "id") === item;
         return (

@@ -43,7 +43,7 @@ export const hashOfUse = (item: number, shippingMissed: boolean): number =>
 export function hashesOfRow({ changes }: Pick<ChangeRow, "changes">): readonly number[] {
   const hashes: number[] = [];
   for (const change of changes as readonly JournalChange[]) {
-    for (const { id } of schema.movements(change)) hashes.push(hashOfItem(id));
+    for (const { id } of schema.stockMovements(change)) hashes.push(hashOfItem(id));
     const repriced = schema.kindOfChange(change).repricedItem?.(change);
     if (repriced !== undefined) hashes.push(hashOfItem(repriced), hashOfPrice(repriced));
     if (change.kind !== "order-placed") continue;

@@ -16,7 +16,7 @@
  * The index is not part of the market's state, and may lag behind it. Readers examine the unindexed rows one by one.
  *
  * SQLite's full-text index of words finds no substrings, and its index of trigrams costs too much for each order of a
- * sale.
+ * load peak.
  */
 
 import type { DatabaseSync } from "node:sqlite";

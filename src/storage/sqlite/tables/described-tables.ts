@@ -1,6 +1,6 @@
 /**
  * Generates the SQL for the tables that features declare (market/tables/table.ts): how they are created, written and
- * read. A table with its own `storage` grows with a sale, and has its encoded rows in one column.
+ * read. A table with its own `storage` grows with a load peak, and has its encoded rows in one column.
  */
 
 import type { DatabaseSync } from "node:sqlite";

@@ -1,5 +1,5 @@
 /**
- * The journal and the stored replies are most of what a sale writes. They are stored in the encoding that the main thread
+ * The journal and the stored replies are most of what a load peak writes. They are stored in the encoding that the main thread
  * has already given them, and consecutive *records* share an SQL row, their *block*.
  *
  * `first` and `last` are the positions of a block's first and last record. Each record is preceded by the

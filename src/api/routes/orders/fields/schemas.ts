@@ -86,13 +86,13 @@ const orderLineSchema = lineSchema("OrderLine", soldSkuField, {
  * The schemas of the fields that orders and holds have in common (see `basketForApi`): first the required fields,
  * then the optional ones.
  */
-export const purchaseRequiredFields = {
+export const basketRequiredFields = {
   total: describe("The goods' total in the currency's main unit, such as euros.", decimal),
   totalMinor: describe("The goods' total in the currency's smallest unit, such as cents.", integer),
   currency: string,
   at: timestamp,
 };
-export const purchaseOptionalFields = {
+export const basketOptionalFields = {
   name: describe(
     "The item's name. `name`, `quantity` and `price` are absent if there are several lines. They can also be absent if you sent a single item in `lines`, so read the reply's `lines` instead.",
     string,
@@ -110,7 +110,7 @@ const orderRequiredFields = {
   type: stringEnum("buy", "sell"),
   status: stringEnum("filled", "cancelled"),
   lines: array(orderLineSchema),
-  ...purchaseRequiredFields,
+  ...basketRequiredFields,
 };
 
 const lineUnits = { line: describe("The line's index in the order, from 0.", integer), quantity: integer };
@@ -402,7 +402,7 @@ export const placedOrderReply = namedSchema(
   reply(
     { ...orderRequiredFields, transaction_number: describe("The same as `number`.", integer) },
     {
-      ...purchaseOptionalFields,
+      ...basketOptionalFields,
       ...orderOptionalFields,
       cancelledAt: describe(
         "When the order was cancelled. If you confirm a hold a second time with `ifExpired`, you get its existing order, which may have been cancelled by then.",
@@ -425,7 +425,7 @@ export const placedOrderReply = namedSchema(
 export const orderReply = namedSchema(
   "Order",
   reply(orderRequiredFields, {
-    ...purchaseOptionalFields,
+    ...basketOptionalFields,
     ...orderOptionalFields,
     cancelledAt: timestamp,
     returns: describe(

@@ -3,7 +3,7 @@
  * of an existing order itself, and a replica decides a new order or an exchange.
  */
 import { type DryRunKind, decideOnCopy, type OrderCopy } from "../../../../app/decide-on-copy.ts";
-import { drySaleRow, isSale, type SaleCommand } from "../../../../app/dry-sale.ts";
+import { dryOrderRow, makesOrder, type NewOrderCommand } from "../../../../app/dry-order.ts";
 import { type Decision, requiredRules } from "../../../../app/schema.ts";
 import { assert, present } from "../../../../lib/assert.ts";
 import { type OrderNumber, position } from "../../../../lib/units.ts";
@@ -47,8 +47,8 @@ export const dryRunQuery = {
 };
 
 type OrderChange = Extract<NewCommand, { readonly kind: DryRunKind }>;
-type Sale = Extract<NewCommand, Pick<SaleCommand, "kind">>;
-export type DryRunCommand = OrderChange | Sale;
+type NewOrder = Extract<NewCommand, Pick<NewOrderCommand, "kind">>;
+export type DryRunCommand = OrderChange | NewOrder;
 type DryRunCall = Call<unknown, { readonly dryRun?: boolean }, StaffEntries, HttpContext>;
 
 /** What the rules have decided on the state that `reads` shows. */
@@ -100,15 +100,15 @@ async function decideOrderChange(
 
 const ignoredId: RequestId = { kind: "key", key: [0, 0, 0, 0] };
 
-async function decideSale({ context, http }: DryRunCall, sale: Sale): Promise<Decided> {
+async function decideNewOrder({ context, http }: DryRunCall, newOrder: NewOrder): Promise<Decided> {
   const by = actorForCommands(http);
-  const query = { kind: "dry-sale", command: { ...sale, id: ignoredId, ...(by && { by }) } } as const;
+  const query = { kind: "dry-sale", command: { ...newOrder, id: ignoredId, ...(by && { by }) } } as const;
   const opened = await TableReads.open(context);
-  const { reply, states } = present(readRows((await opened.query(query)).rows, drySaleRow)[0], "a dry run");
+  const { reply, states } = present(readRows((await opened.query(query)).rows, dryOrderRow)[0], "a dry run");
   const reads = opened.movedTo(position(reply.position - 1));
   const purchase = async (): Promise<PurchaseOrders> => {
-    if (sale.kind === "place") return { states, missingOrders: [] };
-    const before = await readOrdersOfPurchase(reads, sale.order);
+    if (newOrder.kind === "place") return { states, missingOrders: [] };
+    const before = await readOrdersOfPurchase(reads, newOrder.order);
     const others = before.states.filter(
       ({ order }) => !states.some((each) => each.order.number === order.number),
     );
@@ -117,15 +117,15 @@ async function decideSale({ context, http }: DryRunCall, sale: Sale): Promise<De
   return { reads, reply, purchase };
 }
 
-async function answerDryRun(call: DryRunCall, command: OrderChange | Sale): Promise<void> {
+async function answerDryRun(call: DryRunCall, command: OrderChange | NewOrder): Promise<void> {
   const { context, http } = call;
   const { rules } = context.replicas;
-  const early = isSale(command)
+  const early = makesOrder(command)
     ? rulesVersionProblem(rules, recordedFactsSince, "a dry run of this request")
     : rulesVersionProblem(rules, requiredRules(command));
   if (early || !rules) return rejectRequest(http, early ?? unreadable);
-  const { reads, reply, purchase } = await (isSale(command)
-    ? decideSale(call, command)
+  const { reads, reply, purchase } = await (makesOrder(command)
+    ? decideNewOrder(call, command)
     : decideOrderChange(call, command, rules.version));
   const headers = addPositionHeader([], reads.position);
   if (reply.kind === "refused")

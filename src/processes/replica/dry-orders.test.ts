@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readRows } from "../../api/http/reads/decoding.ts";
-import { drySaleRow } from "../../app/dry-sale.ts";
+import { dryOrderRow } from "../../app/dry-order.ts";
 import { idempotencyKeyId, named, openShop, order } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { orderNumber } from "../../lib/units.ts";
-import { DrySales } from "./dry-sales.ts";
+import { DryOrders } from "./dry-orders.ts";
 
 const first = orderNumber(0);
 const purchase = (key: number): Command => order(idempotencyKeyId(key), "buy", named("Rope", 1));
@@ -21,15 +21,15 @@ async function exchangeWhile(meanwhile: Command[], isAnnounced = true) {
   const shop = openShop();
   shop.runOne(purchase(1));
   let reads = 0;
-  const drySales = new DrySales(shop.market, {
+  const dryOrders = new DryOrders(shop.market, {
     order(number) {
       const [state, commands] = [shop.orderState(number), meanwhile.slice(reads, ++reads)];
       shop.run(commands);
-      if (isAnnounced) drySales.applied(commands);
+      if (isAnnounced) dryOrders.applied(commands);
       return Promise.resolve(state);
     },
   });
-  const { rows } = await drySales.answer({
+  const { rows } = await dryOrders.answer({
     kind: "exchange",
     id: idempotencyKeyId(0),
     order: first,
@@ -37,7 +37,7 @@ async function exchangeWhile(meanwhile: Command[], isAnnounced = true) {
     shape: "single",
     lines: [named("Lamp", 1)],
   });
-  const creditMinor = readRows(rows, drySaleRow)[0]?.states[1]?.order.details?.exchange?.creditMinor;
+  const creditMinor = readRows(rows, dryOrderRow)[0]?.states[1]?.order.details?.exchange?.creditMinor;
   return { reads, creditMinor };
 }
 

@@ -11,29 +11,29 @@ import { beginTransaction, loadOrderState } from "../market/state/transaction.ts
 import { orderStateRow } from "../market/tables/rows.ts";
 import { type CommandOf, type Decision, schema } from "./schema.ts";
 
-export type SaleCommand = CommandOf<"place" | "exchange">;
+export type NewOrderCommand = CommandOf<"place" | "exchange">;
 
-export const isSale = <C extends { readonly kind: string }>(
+export const makesOrder = <C extends { readonly kind: string }>(
   command: C,
-): command is Extract<C, Pick<SaleCommand, "kind">> =>
+): command is Extract<C, Pick<NewOrderCommand, "kind">> =>
   command.kind === "place" || command.kind === "exchange";
 
-/** Needs rules version 17. The command's request id is ignored. The reply has one row, a `drySaleRow`. */
-export const drySaleQuery = member("kind", "dry-sale", 17, {
-  command: checked(schema.command as Codec<SaleCommand>, (command) =>
-    isSale(command) ? undefined : "a dry run is neither an order nor an exchange",
+/** Needs rules version 17. The command's request id is ignored. The reply has one row, a `dryOrderRow`. */
+export const dryOrderQuery = member("kind", "dry-sale", 17, {
+  command: checked(schema.command as Codec<NewOrderCommand>, (command) =>
+    makesOrder(command) ? undefined : "a dry run is neither an order nor an exchange",
   ),
 });
 
-export const drySaleRow = record("a dry run", {
+export const dryOrderRow = record("a dry run", {
   reply: schema.reply as Codec<Decision>,
   /** Unless the command is refused: the orders that an exchange loads as they are left, and the new order. */
   states: list(orderStateRow),
 });
-export type DrySale = CodecValue<typeof drySaleRow>;
+export type DryOrder = CodecValue<typeof dryOrderRow>;
 
 /** Decides the command as if it were the next in the log. `stored` must have the orders that it loads as they are in `market`. */
-export function decideDrySale(market: Market, command: SaleCommand, stored: StoredRows): DrySale {
+export function decideDryOrder(market: Market, command: NewOrderCommand, stored: StoredRows): DryOrder {
   const scratch = scratchMarket(market);
   const transaction = beginTransaction(scratch, market.time, stored);
   scratch.position = position(market.position + 1);

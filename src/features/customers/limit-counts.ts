@@ -1,4 +1,4 @@
-/** Counts the units that each customer has bought or reserved, for items and products with `maxPerCustomer`. */
+/** A *limit count* is the units that a customer has bought or reserved of an item or a product with `maxPerCustomer`. */
 
 import { integer, record } from "../../lib/codec.ts";
 import type { ItemId, Position } from "../../lib/units.ts";
@@ -18,12 +18,12 @@ import { type LimitKey, limitSubjectsOf, limitUsagePerUnit } from "./limit-subje
 export const customerRules = defineRuleSet(
   {
     /**
-     * Maximum number of purchase counts. There is one count per customer and limited item or product. At the maximum, a
-     * purchase is refused if it would add a count.
+     * Maximum number of limit counts. There is one count per customer and limited item or product. At the maximum, an
+     * order or a hold is refused if it would add a count.
      */
     purchaseCountsMax: 250_000,
     /**
-     * When there are more purchase counts than this, each tick deletes counts for items that are no longer on sale or
+     * When there are more limit counts than this, each tick deletes counts for items that are no longer on sale or
      * no longer have a purchase limit.
      */
     purchaseCountsKept: Number.POSITIVE_INFINITY,
@@ -51,7 +51,7 @@ const countFields = {
   units: integer(1, Number.MAX_SAFE_INTEGER, "a number of units"),
 };
 
-export const productPurchasesTable = table({
+export const productLimitCountsTable = table({
   name: "product_purchases",
   since: stockSince,
   code: 17,
@@ -59,7 +59,7 @@ export const productPurchasesTable = table({
   key: ["product", "customer"],
 });
 
-export const purchasesTable = table({
+export const itemLimitCountsTable = table({
   name: "purchases",
   since: journalSince,
   code: 9,
@@ -72,42 +72,37 @@ export function customerId(market: Market, customer: string): string {
   return customerRules.of(market).comparesCustomerKeys ? customerKey(customer) : customer;
 }
 
-const purchaseTableFor = (limited: LimitKey): Table<{ readonly units: number }> =>
-  typeof limited === "number" ? purchasesTable : productPurchasesTable;
+const limitCountsTableFor = (limited: LimitKey): Table<{ readonly units: number }> =>
+  typeof limited === "number" ? itemLimitCountsTable : productLimitCountsTable;
 
 export function unitsBought(market: Market, limited: LimitKey, customer: string): number {
-  return rowsOf(market, purchaseTableFor(limited)).get(limited, customerId(market, customer))?.units ?? 0;
+  return rowsOf(market, limitCountsTableFor(limited)).get(limited, customerId(market, customer))?.units ?? 0;
 }
 
-export const purchaseRowCount = (market: Market): number =>
-  rowsOf(market, purchasesTable).size + rowsOf(market, productPurchasesTable).size;
+export const limitCountRows = (market: Market): number =>
+  rowsOf(market, itemLimitCountsTable).size + rowsOf(market, productLimitCountsTable).size;
 
-export const isPurchaseTableFull = (market: Market): boolean =>
-  purchaseRowCount(market) >= customerRules.of(market).purchaseCountsMax;
+export const areLimitCountsFull = (market: Market): boolean =>
+  limitCountRows(market) >= customerRules.of(market).purchaseCountsMax;
 
-function addToPurchaseCount(
-  transaction: Transaction,
-  limited: LimitKey,
-  customer: string,
-  more: number,
-): void {
+function addToLimitCount(transaction: Transaction, limited: LimitKey, customer: string, more: number): void {
   const units =
-    (rowsOf(transaction.market, purchaseTableFor(limited)).get(limited, customer)?.units ?? 0) + more;
+    (rowsOf(transaction.market, limitCountsTableFor(limited)).get(limited, customer)?.units ?? 0) + more;
   // Delete the count if it is zero or negative. It goes negative if units are given back after the count was reset, by
   // erasing the customer or at the end of a sale.
-  if (units <= 0) removeRows(transaction, purchaseTableFor(limited), limited, customer);
+  if (units <= 0) removeRows(transaction, limitCountsTableFor(limited), limited, customer);
   else if (typeof limited === "number")
-    putRow(transaction, purchasesTable, { item: limited, customer, units });
-  else putRow(transaction, productPurchasesTable, { product: limited, customer, units });
+    putRow(transaction, itemLimitCountsTable, { item: limited, customer, units });
+  else putRow(transaction, productLimitCountsTable, { product: limited, customer, units });
 }
 
 /**
- * Adds the units of `lines` to a customer's purchase counts, or subtracts them if `sign` is -1.
+ * Adds the units of `lines` to a customer's limit counts, or subtracts them if `sign` is -1.
  *
- * `since` is the log position of the purchase. Limits that were set later are skipped. If the units were counted
+ * `since` is the log position of the order or hold. Limits that were set later are skipped. If the units were counted
  * before, `countedAt` is the position at which that happened. Limits that already existed then are skipped too.
  */
-export function countPurchases(
+export function countTowardsLimits(
   transaction: Transaction,
   lines: readonly OrderLine[],
   given: string | undefined,
@@ -122,68 +117,63 @@ export function countPurchases(
       const weight =
         limitUsagePerUnit(market, subject, line, since) - limitUsagePerUnit(market, subject, line, countedAt);
       if (weight > 0)
-        addToPurchaseCount(
-          transaction,
-          subject.key,
-          customerId(market, given),
-          sign * weight * line.quantity,
-        );
+        addToLimitCount(transaction, subject.key, customerId(market, given), sign * weight * line.quantity);
     }
   }
 }
 
-/** Resets the customer's purchase counts. `customer` must be a result of `customerId`. */
-export function resetPurchases(transaction: Transaction, customer: string): void {
-  for (const counted of [purchasesTable, productPurchasesTable] as readonly Table[])
+/** Resets the customer's limit counts. `customer` must be a result of `customerId`. */
+export function resetLimitCounts(transaction: Transaction, customer: string): void {
+  for (const counted of [itemLimitCountsTable, productLimitCountsTable] as readonly Table[])
     for (const [limited, customers] of rowsOf(transaction.market, counted).groups)
       if (customers.has(customer)) removeRows(transaction, counted, limited, customer);
 }
 
 /**
- * Deletes the purchase counts of a product that has lost its last variant, so that a new product of that name starts at
+ * Deletes the limit counts of a product that has lost its last variant, so that a new product of that name starts at
  * zero.
  */
 export function deleteCountsOfEmptyProduct(transaction: Transaction, name: string): void {
   const product = foldName(name);
   if (
     !transaction.market.variants.has(product) &&
-    rowsOf(transaction.market, productPurchasesTable).groups.has(product)
+    rowsOf(transaction.market, productLimitCountsTable).groups.has(product)
   )
-    removeRows(transaction, productPurchasesTable, product);
+    removeRows(transaction, productLimitCountsTable, product);
 }
 
-/** Moves a product's purchase counts to its new name, after its variants have been renamed. */
-export function movePurchases(transaction: Transaction, from: string, to: string): void {
+/** Moves a product's limit counts to its new name, after its variants have been renamed. */
+export function moveLimitCounts(transaction: Transaction, from: string, to: string): void {
   const [former, product] = [foldName(from), foldName(to)];
   if (former === product) return;
-  for (const row of rowsOf(transaction.market, productPurchasesTable).groups.get(former)?.values() ?? [])
-    putRow(transaction, productPurchasesTable, { ...row, product });
+  for (const row of rowsOf(transaction.market, productLimitCountsTable).groups.get(former)?.values() ?? [])
+    putRow(transaction, productLimitCountsTable, { ...row, product });
   deleteCountsOfEmptyProduct(transaction, former);
 }
 
 /**
- * Merges the purchase counts of all spellings of each customer's name. Runs when the market adopts the rules version
+ * Merges the limit counts of all spellings of each customer's name. Runs when the market adopts the rules version
  * that normalises names.
  */
-export function mergePurchases(transaction: Transaction): void {
-  const misspelled = rowsOf(transaction.market, purchasesTable).all(
+export function mergeLimitCounts(transaction: Transaction): void {
+  const misspelled = rowsOf(transaction.market, itemLimitCountsTable).all(
     ({ customer }) => customer !== customerKey(customer),
   );
   for (const { item, customer, units } of misspelled) {
-    removeRows(transaction, purchasesTable, item, customer);
-    addToPurchaseCount(transaction, item, customerKey(customer), units);
+    removeRows(transaction, itemLimitCountsTable, item, customer);
+    addToLimitCount(transaction, item, customerKey(customer), units);
   }
 }
 
 /**
- * When the table of purchase counts is nearly full, deletes the counts of items that are retired, past their sale date
+ * When the table of limit counts is nearly full, deletes the counts of items that are retired, past their sale date
  * or no longer limited, oldest items first. It deletes no more than needed, because a sale may reopen, or may only seem
  * to have ended because a clock is wrong.
  */
-export function evictCountsOfEndedSales(transaction: Transaction): void {
+export function evictUnneededLimitCounts(transaction: Transaction): void {
   const { market } = transaction;
   const { purchaseCountsKept } = customerRules.of(market);
-  if (purchaseRowCount(market) <= purchaseCountsKept) return;
+  if (limitCountRows(market) <= purchaseCountsKept) return;
   const hasEnded = (limited: LimitKey): boolean => {
     const items = typeof limited === "number" ? [itemWithId(market, limited)] : variantsOf(market, limited);
     const terms = typeof limited === "number" ? items[0]?.terms : items[0]?.links?.product?.terms;
@@ -193,11 +183,11 @@ export function evictCountsOfEndedSales(transaction: Transaction): void {
       (retired === true && !limitsBundles) || maxPerCustomer === undefined || market.time >= availableUntil
     );
   };
-  const items = Array.from(rowsOf(market, purchasesTable).groups.keys(), Number).sort(
+  const items = Array.from(rowsOf(market, itemLimitCountsTable).groups.keys(), Number).sort(
     (a, b) => a - b,
   ) as ItemId[];
-  const products = Array.from(rowsOf(market, productPurchasesTable).groups.keys(), String).sort();
+  const products = Array.from(rowsOf(market, productLimitCountsTable).groups.keys(), String).sort();
   for (const limited of [...items, ...products].filter(hasEnded))
-    if (purchaseRowCount(market) > purchaseCountsKept)
-      removeRows(transaction, purchaseTableFor(limited), limited);
+    if (limitCountRows(market) > purchaseCountsKept)
+      removeRows(transaction, limitCountsTableFor(limited), limited);
 }

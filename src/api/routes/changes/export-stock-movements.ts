@@ -13,7 +13,7 @@ import type { Period, TableReads } from "../../http/exports/table-reads.ts";
 import { attributionOf } from "../../http/pages/render-change-page.ts";
 import { exportLimits } from "../../http/request/limits.ts";
 
-const movementColumns = [
+const stockMovementColumns = [
   ...["position", "at", "kind", "item_id", "item", "sku", "quantity", "held"],
   ...["order_number", "reference", "customer", "returned", "key", "key_id", "buyer", "note"],
 ] as const;
@@ -22,7 +22,7 @@ const movementColumns = [
  * Yields one row per change and affected item. A change affects an item if it moves the item's stock or records a
  * return of it. An item's current stock equals its stock at the market's creation plus the `quantity` of all its rows.
  */
-export async function* exportMovements(
+export async function* exportStockMovements(
   ...[reads, { digits }, options]: Parameters<TableTextGenerator<Period & CsvStyle>>
 ): AsyncGenerator<string, void> {
   const { format } = options;
@@ -30,13 +30,13 @@ export async function* exportMovements(
   const hasPlaces = format === "jsonl" || (await reads.hasLocations());
   const ships = format === "jsonl" || (await reads.readFeatureRows({ kind: "export-columns" }, boolean))[1];
   const fields = [
-    ...movementColumns,
+    ...stockMovementColumns,
     ...(hasPlaces ? ["location", "aside"] : []),
     ...(ships ? ["committed"] : []),
     ...(ships && hasPlaces ? ["displaced"] : []),
   ];
   if (format === "csv") yield formatCsvLine(fields);
-  for await (const moved of readMovements(reads, options)) {
+  for await (const moved of readStockMovements(reads, options)) {
     const items = await reads.itemsWithIds(new Set(moved.map(({ id }) => id)));
     const texts = moved.map(
       ({ id, position, at, kind, quantity, held, returned, about, by, note, ...stock }) => {
@@ -66,11 +66,11 @@ export async function* exportMovements(
 }
 
 /** Yields the movements in pages. One import can move thousands of items, and even listing them at once would delay orders. */
-async function* readMovements(reads: TableReads, period: Period) {
+async function* readStockMovements(reads: TableReads, period: Period) {
   for await (const rows of reads.changes(period)) {
-    const moved: ReturnType<typeof toMovementRows> = [];
+    const moved: ReturnType<typeof toStockMovementRows> = [];
     for (const row of rows)
-      for (const movement of toMovementRows(row)) {
+      for (const movement of toStockMovementRows(row)) {
         moved.push(movement);
         if (moved.length === exportLimits.rowsPerPage) yield moved.splice(0);
       }
@@ -78,12 +78,12 @@ async function* readMovements(reads: TableReads, period: Period) {
   }
 }
 
-function toMovementRows(row: ChangeRow<JournalChange>) {
+function toStockMovementRows(row: ChangeRow<JournalChange>) {
   const { position, at, changes } = row;
   const actor = findActor(row);
   return changes.flatMap((change) => {
     const about = findOrderAndCustomer(change);
-    return movementsWithReturns(change).map((movement) => ({
+    return stockMovementsWithReturns(change).map((movement) => ({
       ...movement,
       position,
       at,
@@ -98,11 +98,11 @@ function toMovementRows(row: ChangeRow<JournalChange>) {
  * Lists a change's stock movements, with the units returned. A return that is written off changes no stock, but is
  * listed anyway, because a shop's accounts need it with its date.
  */
-function movementsWithReturns(
+function stockMovementsWithReturns(
   change: JournalChange,
 ): readonly (StockMovement & { readonly returned: number })[] {
   if (change.kind !== "units-returned")
-    return schema.movements(change).map((movement) => ({ ...movement, returned: 0 }));
+    return schema.stockMovements(change).map((movement) => ({ ...movement, returned: 0 }));
   return change.lines.flatMap((line) => {
     // Returning a bundle also moves its components' stock. Report the returned quantity only on the first movement,
     // which is that of the returned item itself.

@@ -2,10 +2,11 @@
  * Lets a new host take the lead from one that it cannot reach. Some platforms isolate their containers from each other,
  * and stop the old one only once the new one is ready, for which it needs a leader.
  *
- * Hosts do not fight: a run claims only until it has reached a leader, and the deposed host gives way even after a crash.
+ * Hosts do not fight: a run tries to take over only until it has reached a leader, and the deposed host gives way even
+ * after a crash.
  *
- * One host never deposes two that reach each other. The deposed name cannot claim until it has stopped cleanly, or been
- * absent for two minutes. A claim is also announced, because a busy leader could win every compare-and-swap.
+ * One host never deposes two that reach each other. The deposed name cannot take over until it has stopped cleanly, or been
+ * absent for two minutes. A takeover is also announced, because a busy leader could win every compare-and-swap.
  */
 import type { ProcessRow } from "../../../protocol/process.ts";
 import type { HostRecord } from "../data-directory/host-record.ts";
@@ -14,7 +15,7 @@ import type { KnownHost } from "./host-registry.ts";
 /** The leader's host must leave requests unanswered for this many consecutive syncs. */
 const unreachableRoundsMin = 5;
 /** A deposed host's name that returns after this long belongs to a new deploy, and not to a restart. */
-const claimKeptMs = 2 * 60_000;
+const takeoverKeptMs = 2 * 60_000;
 
 type OwnRecord = Omit<HostRecord, "beat">;
 export type ReplicaView = Pick<ProcessRow, "id" | "leader" | "position">;
@@ -24,8 +25,8 @@ export const hostOfReplica = (id: number | undefined, others: readonly KnownHost
   others.find(({ record, isCurrent }) => isCurrent && record.orders.some((each) => each.id === id));
 
 /**
- * Whether another host has claimed the lead from this one, and is still able to lead and out of reach. This host's
- * replicas then lead only as a last resort, so a leader resigns even if it writes too fast for the claim to get through.
+ * Whether another host has taken the lead from this one, and is still able to lead and out of reach. This host's
+ * replicas then lead only as a last resort, so a leader resigns even if it writes too fast for the takeover to get through.
  */
 export function isDeposed({ name, reaches }: OwnRecord, others: readonly KnownHost[]): boolean {
   return others.some(
@@ -34,7 +35,7 @@ export function isDeposed({ name, reaches }: OwnRecord, others: readonly KnownHo
   );
 }
 
-export class LeaderClaim {
+export class LeaderTakeover {
   readonly #answers: (host: KnownHost) => Promise<boolean>;
   #hasReachedLeader = false;
   #unreachable: { readonly host: string | undefined; rounds: number } = { host: undefined, rounds: 0 };
@@ -45,12 +46,12 @@ export class LeaderClaim {
     this.#answers = answers;
   }
 
-  /** The name of the host from which this one has claimed the lead. */
+  /** The name of the host from which this one has taken the lead. */
   get from(): string | undefined {
     return this.#deposed?.name;
   }
 
-  /** Returns the id of the replica that should claim the lead now, if any. Call it after each sync. */
+  /** Returns the id of the replica that should take the lead now, if any. Call it after each sync. */
   evaluate(
     self: OwnRecord,
     others: readonly KnownHost[],
@@ -62,11 +63,12 @@ export class LeaderClaim {
       const host = others.find(({ record }) => record.name === this.from);
       // A clean stop ends the deploy, so the next host of that name is a new one.
       if (host?.isUp) this.#deposed.seenAt = now;
-      else if (host?.record.isStopped || now - this.#deposed.seenAt > claimKeptMs) this.#deposed = undefined;
+      else if (host?.record.isStopped || now - this.#deposed.seenAt > takeoverKeptMs)
+        this.#deposed = undefined;
     }
     if (this.#hasReachedLeader) return undefined;
     const leads = replicas.some(({ id, leader }) => leader === id);
-    // A pause of the unreachable leader may have handed over the lead before the claim was due.
+    // A pause of the unreachable leader may have handed over the lead before the takeover was due.
     const { host: name, rounds } = this.#unreachable;
     if (leads && name !== undefined && rounds > 0) this.#deposed = { name, seenAt: now };
     this.#hasReachedLeader = leads || replicas.some(({ leader = 0 }) => self.reaches?.includes(leader));

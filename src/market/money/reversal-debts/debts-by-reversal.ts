@@ -12,10 +12,10 @@ export interface DebtAccount {
 }
 export type AmountsByAccount = ReadonlyMap<DebtAccount, number>;
 
-export class DebtClaims {
+export class DebtsByReversal {
   readonly #accounts: readonly DebtAccount[];
   /** What each reversal has added to the accounts, less the inferred payments. Keyed by refund id, oldest reversal first. */
-  readonly #claims = new Map<number, Map<DebtAccount, number>>();
+  readonly #debtsByRefund = new Map<number, Map<DebtAccount, number>>();
 
   constructor(accounts: readonly DebtAccount[]) {
     this.#accounts = accounts;
@@ -29,28 +29,28 @@ export class DebtClaims {
   open(refundId: number, before: AmountsByAccount): void {
     const gains = this.balances();
     for (const [account, amount] of before) addTo(gains, account, -amount);
-    this.#claims.set(refundId, new Map([...gains].filter(([, gain]) => gain > 0)));
+    this.#debtsByRefund.set(refundId, new Map([...gains].filter(([, gain]) => gain > 0)));
   }
 
-  /** Deducts what the accounts have lost since `before`: from the claim of `refundId`, and then from the oldest ones. */
+  /** Deducts what the accounts have lost since `before`: from the debts of `refundId`, and then from the oldest ones. */
   pay(before: AmountsByAccount, refundId = 0): void {
-    const claims = [this.#claims.get(refundId), ...this.#claims.values()];
+    const reversals = [this.#debtsByRefund.get(refundId), ...this.#debtsByRefund.values()];
     for (const [account, now] of this.balances()) {
       let left = (before.get(account) ?? 0) - now;
-      for (const claim of left > 0 ? claims : []) {
-        const paid = Math.min(left, claim?.get(account) ?? 0);
-        if (claim && paid > 0) addTo(claim, account, -paid);
+      for (const debts of left > 0 ? reversals : []) {
+        const paid = Math.min(left, debts?.get(account) ?? 0);
+        if (debts && paid > 0) addTo(debts, account, -paid);
         left -= paid;
       }
     }
   }
 
-  /** Divides the accounts' balances among the claims, newest first. */
+  /** Divides the accounts' balances among the reversals, newest first. */
   *shares(): Iterable<{ refundId: number; account: DebtAccount; amount: number }> {
     const left = this.balances();
-    for (const [refundId, claim] of [...this.#claims].reverse())
-      for (const [account, claimed] of claim) {
-        const amount = Math.min(claimed, left.get(account) ?? 0);
+    for (const [refundId, debts] of [...this.#debtsByRefund].reverse())
+      for (const [account, owed] of debts) {
+        const amount = Math.min(owed, left.get(account) ?? 0);
         addTo(left, account, -amount);
         yield { refundId, account, amount };
       }
@@ -60,7 +60,7 @@ export class DebtClaims {
   close(id: number): (kind: DebtAccount["kind"], part?: PaymentPart) => number {
     const own = [...this.shares()].filter(({ refundId }) => refundId === id);
     for (const { account, amount } of own) account.add(-amount);
-    this.#claims.delete(id);
+    this.#debtsByRefund.delete(id);
     return (kind, part) =>
       sum(
         own.map(({ account, amount }) =>
@@ -69,7 +69,7 @@ export class DebtClaims {
       );
   }
 
-  /** Lowers each part's debts by its `excess`, and returns the amounts. The claims stay, for `uncover`. */
+  /** Lowers each part's debts by its `excess`, and returns the amounts. The reversals' debts stay, for `uncover`. */
   cover(excess: Map<PaymentPart | undefined, number>): AmountsByAccount {
     const covered = new Map<DebtAccount, number>();
     for (const [account, balance] of this.balances()) {
@@ -85,8 +85,8 @@ export class DebtClaims {
   /** Undoes `cover`, except for debts that were closed since. */
   uncover(covered: AmountsByAccount = new Map()): void {
     for (const [account, amount] of covered) {
-      const claimed = sum(Array.from(this.#claims.values(), (claim) => claim.get(account) ?? 0));
-      account.add(Math.min(amount, claimed - account.balance()));
+      const owed = sum(Array.from(this.#debtsByRefund.values(), (debts) => debts.get(account) ?? 0));
+      account.add(Math.min(amount, owed - account.balance()));
     }
   }
 }

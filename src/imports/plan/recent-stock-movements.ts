@@ -4,7 +4,7 @@ import type { ItemRow } from "../../market/tables/rows.ts";
 import type { ExportRecord, ItemFileRow } from "../interpret/columns/item-row.ts";
 import type { MarketLookup } from "../match/candidate-items.ts";
 
-export class RecentMovements {
+export class RecentStockMovements {
   /** By item id and location, the log position of the last movement. */
   readonly #last = new Map<string, number>();
   /** The changes after this position have been read. */

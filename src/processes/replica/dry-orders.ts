@@ -2,7 +2,7 @@
  * Answers the dry runs of orders and exchanges. An exchange's order must match the market in memory, which moves on
  * while the store is read. So the order is read again if an entry may have changed it meanwhile.
  */
-import { decideDrySale, drySaleRow, type SaleCommand } from "../../app/dry-sale.ts";
+import { decideDryOrder, dryOrderRow, type NewOrderCommand } from "../../app/dry-order.ts";
 import { type Command, schema } from "../../app/schema.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { OrderNumber } from "../../lib/units.ts";
@@ -22,7 +22,7 @@ interface OrderRead {
   validAt: number;
 }
 
-export class DrySales {
+export class DryOrders {
   readonly #market: Market;
   readonly #store: Pick<Store, "order">;
   readonly #reads = new Set<OrderRead>();
@@ -42,7 +42,7 @@ export class DrySales {
     }
   }
 
-  async answer(command: SaleCommand): Promise<Page> {
+  async answer(command: NewOrderCommand): Promise<Page> {
     const market = this.#market;
     const numbers = (schema.kindOf(command).loads(command).orders ?? []).filter((number) =>
       hasOrder(market, number),
@@ -66,11 +66,11 @@ export class DrySales {
     throw new OperatingFailure("unavailable", "The order kept changing during the dry run.");
   }
 
-  #decide(command: SaleCommand, states: readonly OrderState[]): Page {
+  #decide(command: NewOrderCommand, states: readonly OrderState[]): Page {
     const stored = {
       ...noStoredRows,
       order: (number: OrderNumber) => states.find(({ order }) => order.number === number),
     };
-    return encodeRow(decideDrySale(this.#market, command, stored), drySaleRow.write);
+    return encodeRow(decideDryOrder(this.#market, command, stored), dryOrderRow.write);
   }
 }

@@ -113,7 +113,7 @@ function TaxField(props: {
 }
 
 /** In an exchange, `recorded` has the old order's `recordedTaxes`, and `propose` the taxes of each new line. */
-export function PurchaseFields(props: {
+export function OrderFormFields(props: {
   readonly label: string;
   readonly recorded?: readonly (Taxes | undefined)[];
   propose?(line: QuotedLine, lines: readonly QuotedLine[], hasOneTax: boolean): Taxes | undefined;
@@ -157,7 +157,7 @@ export function PurchaseFields(props: {
 }
 
 /** A purchase's receipt, with a row for each line. `ending` has further rows for the bottom. */
-export function PurchaseSummary({ exchange, ...quote }: Quote): JSX.Element {
+export function QuoteSummary({ exchange, ...quote }: Quote): JSX.Element {
   const { lines, adjustments = [] } = quote;
   const [, ...charges] = orderReceipt(quote);
   const ending: readonly ReceiptRow[] = exchange

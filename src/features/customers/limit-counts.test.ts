@@ -15,7 +15,7 @@ import { formatHash } from "../../lib/hash128.ts";
 import { orderNumber } from "../../lib/units.ts";
 import type { TermsChange } from "../../market/items/item-terms.ts";
 import { counters, marketState, rowsOf } from "../../market/state/market.ts";
-import { purchasesTable } from "./purchases.ts";
+import { itemLimitCountsTable } from "./limit-counts.ts";
 
 /** A market in which each customer may have two lamps and two ropes. */
 function limitedShop(rules?: number) {
@@ -54,7 +54,7 @@ test("upgrading from rules version 4 to 5 merges the purchase counts of differen
   const { shop, buy, cancel } = limitedShop(4);
   for (const customer of spellings) assert.equal(buy("Lamp", customer, 2), "placed");
   shop.runOne({ kind: "adopt-rules", version: 5 });
-  assert.deepEqual(rowsOf(shop.market, purchasesTable).all(), [
+  assert.deepEqual(rowsOf(shop.market, itemLimitCountsTable).all(), [
     { item: 1, customer: "a@example.org", units: 6 },
   ]);
   for (const number of [1, 2]) cancel(number);
@@ -77,7 +77,7 @@ test("from rules version 5, erasing a customer covers every spelling of the name
       shop.orders.flatMap(({ customer }) => customer ?? []),
       left,
     );
-    assert.equal(rowsOf(shop.market, purchasesTable).size, left.length);
+    assert.equal(rowsOf(shop.market, itemLimitCountsTable).size, left.length);
   }
 });
 
@@ -103,7 +103,7 @@ test("when too many purchase-limit counters are stored, the oldest counter of a 
     setTerms(name, { retired: true });
   }
   shop.runOne(tick);
-  assert.equal(rowsOf(shop.market, purchasesTable).size, 4);
+  assert.equal(rowsOf(shop.market, itemLimitCountsTable).size, 4);
   const restarted = new Shop(restoreMarket(marketState(shop.market)));
   for (const each of [shop, restarted]) {
     each.overrideRules({ purchaseCountsKept: 3 });
