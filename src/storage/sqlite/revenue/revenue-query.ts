@@ -3,6 +3,7 @@
  * are not summed yet.
  */
 import type { DatabaseSync } from "node:sqlite";
+import { isDeepStrictEqual } from "node:util";
 import { present } from "../../../lib/assert.ts";
 import { position } from "../../../lib/units.ts";
 import {
@@ -11,8 +12,13 @@ import {
   RevenueReportBuilder,
 } from "../../../market/revenue/revenue-report.ts";
 import { prepareColumn, transactional } from "../tables/statements.ts";
-import { storedRevenueReader } from "./revenue-tables.ts";
-import { createRevenueSummer, emptySumsFrom, revenueWorkLimits } from "./unsummed-revenue.ts";
+import { type RevenueWatermark, storedRevenueReader } from "./revenue-tables.ts";
+import {
+  createRevenueSummer,
+  emptySumsFrom,
+  revenueWorkLimits,
+  type UnsummedRevenue,
+} from "./unsummed-revenue.ts";
 
 /**
  * Returns a function that reads a revenue report. That function returns `undefined` while too many orders and refunds
@@ -23,10 +29,14 @@ export function revenueQuery(database: DatabaseSync): (bounds: PeriodBounds) => 
   const read = createRevenueSummer(database);
   const positionNow = prepareColumn(database, "SELECT position FROM state");
   const nameOf = prepareColumn(database, "SELECT name FROM items WHERE id = +?");
+  /** What the last report summed beyond the stored sums. The next one continues it, unless more sums have been stored. */
+  let kept: { readonly from: RevenueWatermark | undefined; readonly unsummed: UnsummedRevenue } | undefined;
   return transactional(database, (bounds: PeriodBounds) => {
     const mark = stored.mark();
-    const unsummed = emptySumsFrom(mark);
-    if (!read(unsummed, revenueWorkLimits.report)) return undefined;
+    const unsummed = kept && isDeepStrictEqual(kept.from, mark) ? kept.unsummed : emptySumsFrom(mark);
+    kept = undefined;
+    if (!read(unsummed, revenueWorkLimits.report - unsummed.work)) return undefined;
+    kept = { from: mark, unsummed };
     const report = new RevenueReportBuilder(bounds);
     report.add(unsummed.sums);
     if (mark !== undefined) {

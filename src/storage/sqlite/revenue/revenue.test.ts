@@ -257,6 +257,7 @@ test("the revenue report's tax totals are correct even after the stored sums hav
     revenueWriter(database, { stored: 0, step: 400 }).step();
     await model.flush();
     assert.deepEqual(report(bounds), await model.revenue(bounds));
+    assert.deepEqual(report(bounds), await model.revenue(bounds), "a report leaves the kept sums unchanged");
   }
   assert.equal(report(bounds)?.taxes?.length, 3);
   assert.ok(database.prepare("SELECT 1 FROM refunds WHERE refund_minor < 0").get());
