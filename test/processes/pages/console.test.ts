@@ -266,8 +266,8 @@ test("a published system's broken promise is shown with the facts that prove the
     .first()
     .waitFor();
   await eventually("an order at the next leader", async () => {
-    const { name } = dataOf(await call(`${unsafe.url}/stocks`))[0];
-    return (await call(`${unsafe.url}/orders`, { body: { name, quantity: 1, type: "sell" } })).status === 200;
+    const body = { lines: [{ id: 1, quantity: 1 }], type: "sell" };
+    return (await call(`${unsafe.url}/orders`, { body })).status === 200;
   });
   await choose("Promises");
   const broken = other.locator(".promise.broken", { hasText: "Orders are kept" });
