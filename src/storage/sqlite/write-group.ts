@@ -178,22 +178,11 @@ export function appendOnlyWriters(
     orders: {
       add(order) {
         const { number, position, totalMinor, reference = null, customer = null, at } = order;
-        const isSellOrder = order.side === "sell" ? 1 : null;
+        const isSell = order.side === "sell" ? 1 : null;
         const hasLines = order.shape === "lines" ? 1 : null;
         const lines = JSON.stringify(order.lines.map(storedLine));
         const details = order.details === undefined ? null : JSON.stringify(order.details);
-        orders.add([
-          number,
-          position,
-          isSellOrder,
-          hasLines,
-          lines,
-          totalMinor,
-          reference,
-          customer,
-          at,
-          details,
-        ]);
+        orders.add([number, position, isSell, hasLines, lines, totalMinor, reference, customer, at, details]);
         indexes.orders.add(order);
         fulfillments.add(order);
       },
