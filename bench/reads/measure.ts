@@ -72,7 +72,10 @@ export class RunningShop {
     for (let count = 1; ; count++) {
       const characters = await attempt();
       const totalMs = (await this.#processorMs()) - beforeMs;
-      if (totalMs >= effort.roundMs) return { processorMs: totalMs / count, characters, totalMs };
+      if (totalMs < effort.roundMs) continue;
+      // After a long round, V8 goes on compiling in the background, which would be charged to the next read.
+      if (totalMs >= effort.readMs / 2) await this.#running.untilIdle();
+      return { processorMs: totalMs / count, characters, totalMs };
     }
   }
 
