@@ -189,7 +189,7 @@ const cachedItems = ({ processes }: ObservedCluster): readonly { name: string; q
     first.flatMap(({ items }) => items),
   );
 
-const demandsOf = (cluster: ObservedCluster): Claims => ({
+const claimsOf = (cluster: ObservedCluster): Claims => ({
   cached: cachedItems(cluster).map(({ name }) => name),
   findings: [...new Set(lastingFindings(cluster).map(findingText))].sort(),
   sums: toys.map((toy) => stockSum(cluster, toy).expected),
@@ -214,8 +214,8 @@ function tierStatements(cluster: ObservedCluster): object {
     answers: (clients?.latest.slice(-3) ?? []).map(
       ({ line, status, cache }) => `${line} ${status} ${cache === "hit"}`,
     ),
-    findings: demandsOf(cluster).findings,
-    sums: demandsOf(cluster).sums,
+    findings: claimsOf(cluster).findings,
+    sums: claimsOf(cluster).sums,
     broken: judgeTierPromises(cluster).flatMap(({ title, verdict }) => (verdict === "broken" ? [title] : [])),
     hasAlarm: judgeCluster(cluster).outage !== undefined,
     leader: cluster.leader,
@@ -238,7 +238,7 @@ async function assertTierStatements({ market, page, lives, history, witness }: T
     isOutdated = leader !== cluster.leader;
     const real = {
       lives: livesByOperatingSystem(market, Object.keys(lives)),
-      ...witness.expect(ready, leader, demandsOf(cluster)),
+      ...witness.expect(ready, leader, claimsOf(cluster)),
       leader,
     };
     const live = tierStatements(cluster);
