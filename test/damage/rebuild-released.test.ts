@@ -42,6 +42,7 @@ async function readFromOtherProcess(file: string) {
   await snapshot.close();
   const {
     close,
+    [Symbol.dispose]: _dispose,
     changes,
     orders,
     orderFrom: _,
