@@ -2,7 +2,7 @@
 
 type OrderFields = Partial<
   Record<
-    "fulfillment" | "refund" | "reversal" | "changed" | "returned" | "payment" | "settled",
+    "fulfillment" | "refund" | "reversal" | "changed" | "returned" | "payment" | "settled" | "moved" | "book",
     { readonly number: number }
   >
 >;

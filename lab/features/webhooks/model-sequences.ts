@@ -23,8 +23,11 @@ const orderNumberOf = ({
   returned,
   payment,
   settled,
+  moved,
+  book,
 }: FeedChange): number | undefined =>
-  (order ?? fulfillment ?? refund ?? reversal ?? changed ?? returned ?? payment ?? settled)?.number;
+  (order ?? fulfillment ?? refund ?? reversal ?? changed ?? returned ?? payment ?? settled ?? moved ?? book)
+    ?.number;
 
 export function wantedChanges({ id, options }: WebhookRecord, feed: readonly FeedChange[]): Predecessors {
   const holdsByOrder = new Map(feed.map(({ hold }) => [hold?.order, hold?.id]));
