@@ -77,7 +77,8 @@ export function createRegularCustomers(store: Storefront, finishHold: FinishHold
       const got = data ?? (await joinWaitingList(customer, line));
       if (got !== undefined && schedule.chance(writeOffChance)) return writeOff(got);
       const order = got?.status === "active" ? await finishHold(got) : data;
-      return order && store.cancelLater(order);
+      // A repeated request shows its hold as it is now, so the hold may have ended without an order.
+      if (order?.number !== undefined) await store.cancelLater(order);
     },
   };
 }
