@@ -32,7 +32,7 @@ export async function importItems(
   options: ImportOptions,
   job?: "receive" | "count",
 ): Promise<ImportResult> {
-  const path = `/${resource}/import?${queryOf({ ...options, job })}`;
+  const path = `/${resource}/import?${queryOf(job === undefined ? options : { ...options, job })}`;
   return await upload(api, path, file, options.dryRun, parseImported);
 }
 
