@@ -39,7 +39,7 @@ async function readFromOtherProcess(file: string) {
   const ranges = [];
   for (const table of ["orders", "cancellations", "journal", "answers"] as const)
     ranges.push(await snapshot.rows(table, 0, 2 ** 30));
-  await snapshot.close();
+  snapshot[Symbol.dispose]();
   const {
     close,
     [Symbol.dispose]: _dispose,

@@ -31,7 +31,6 @@ import {
 } from "./require-stopped.ts";
 import { type RestoreTarget, restoreInto } from "./restore-market.ts";
 import { restoreOnEngine } from "./restore-on-engine.ts";
-import type { RestoreSource } from "./restore-source.ts";
 
 /**
  * Returns the restored market's directory, or `undefined` if the choice is no restore.
@@ -69,19 +68,17 @@ export async function carryOut(
   await withProgress(say, async (output) => {
     await requireChosenHistoriesStopped(choice, survey, output, quietSeconds);
     prepareForRestore(directory);
-    const lock = needsNewDirectory ? await lockDataDirectory(directory) : undefined;
+    using _lock = needsNewDirectory ? await lockDataDirectory(directory) : undefined;
     const restore = engineUrl === undefined ? restoreInto : restoreOnEngine.bind(undefined, survey);
-    let source: RestoreSource | undefined;
+    // *Notes* are small files with a host's warnings and comparisons. The new market must not inherit any.
+    await deleteArchiveNotes(directory);
+    const source = await openChoice(choice, survey, directory, output);
     try {
-      // *Notes* are small files with a host's warnings and comparisons. The new market must not inherit any.
-      await deleteArchiveNotes(directory);
-      source = await openChoice(choice, survey, directory, output);
       await restore({ ...target, directory, beforeCompletion }, source, output);
       // The new market is complete, so both `root` and `current` now get a pointer to it.
       if (needsNewDirectory) writeSuccessor(root, current, directory);
     } finally {
-      lock?.release();
-      await source?.close?.();
+      await source.close?.();
     }
   });
   return directory;

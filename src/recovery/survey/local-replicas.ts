@@ -46,32 +46,30 @@ export async function withLocalReplicas<Result>(
 ): Promise<Result> {
   if (cluster === undefined) return await use({ disk: facts.disk, replicas: [], newest: undefined });
   const engineLog = engineUrl === undefined ? undefined : externalLogReader(engineUrl);
+  using databases = new DisposableStack();
   const hostReplicas = replicasOf(cluster.file).map(({ id }): OpenedReplica => {
     const identity = { cluster: cluster.file.cluster, replica: replicaId(id) };
     const files = { directory: join(data, orderReplicaName(id)), identity };
-    return { ...files, readLog: engineLog ?? fileLogReader(files), database: openDatabase(files.directory) };
+    const database = databases.use(openDatabase(files.directory));
+    return { ...files, readLog: engineLog ?? fileLogReader(files), database };
   });
-  try {
-    const [newest] = hostReplicas.toSorted((a, b) => (b.database?.index ?? 0) - (a.database?.index ?? 0));
-    const database = facts.disk === "intact" ? newest?.database : undefined;
-    if (database === undefined) {
-      // An engine's log can be compared with the archive even if this host has no replica.
-      const replicas = engineLog ? [{ readLog: engineLog, database: undefined }] : hostReplicas;
-      // `facts.disk` reflects lost databases only for an embedded log, so with an engine their loss is detected here.
-      const disk = engineLog && hostReplicas.length > 0 ? "no-database" : facts.disk;
-      return await use({ disk, replicas, newest: undefined });
-    }
-    const requiredPosition = checksHighestPosition ? readHighestPosition(data) : 0;
-    for (const readLog of new Set(hostReplicas.map((each) => each.readLog)))
-      if (await continuesDatabase(readLog, database, requiredPosition))
-        return await use({ disk: "intact", replicas: hostReplicas, newest });
-    // No log continues the database, so any later entries belong to another history. Compare the archive with the
-    // database alone, through an empty log that begins at the database's last entry.
-    const readLog: ReadStoredLog = async () => ({ index: database.index, term: database.term });
-    return await use({ disk: "ahead-of-log", replicas: [{ readLog, database }], newest });
-  } finally {
-    for (const { database } of hostReplicas) database?.close();
+  const [newest] = hostReplicas.toSorted((a, b) => (b.database?.index ?? 0) - (a.database?.index ?? 0));
+  const database = facts.disk === "intact" ? newest?.database : undefined;
+  if (database === undefined) {
+    // An engine's log can be compared with the archive even if this host has no replica.
+    const replicas = engineLog ? [{ readLog: engineLog, database: undefined }] : hostReplicas;
+    // `facts.disk` reflects lost databases only for an embedded log, so with an engine their loss is detected here.
+    const disk = engineLog && hostReplicas.length > 0 ? "no-database" : facts.disk;
+    return await use({ disk, replicas, newest: undefined });
   }
+  const requiredPosition = checksHighestPosition ? readHighestPosition(data) : 0;
+  for (const readLog of new Set(hostReplicas.map((each) => each.readLog)))
+    if (await continuesDatabase(readLog, database, requiredPosition))
+      return await use({ disk: "intact", replicas: hostReplicas, newest });
+  // No log continues the database, so any later entries belong to another history. Compare the archive with the
+  // database alone, through an empty log that begins at the database's last entry.
+  const readLog: ReadStoredLog = async () => ({ index: database.index, term: database.term });
+  return await use({ disk: "ahead-of-log", replicas: [{ readLog, database }], newest });
 }
 
 /** Whether too few replicas still have the embedded log to elect a leader. False for a market that never ran. */

@@ -5,7 +5,7 @@ import { present } from "../../lib/assert.ts";
 import { commandFailure } from "../../lib/command-line/command-failure.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { ReplicaIdentity } from "../sqlite/file/database.ts";
-import { type FileSnapshot, openFileSnapshot } from "../sqlite/file-snapshot.ts";
+import { openFileSnapshot } from "../sqlite/file-snapshot.ts";
 import { copiedShare } from "../state-copy/copy-state.ts";
 import { type BackupOutput, BackupWriter } from "./backup-writer.ts";
 import type { BackupContents, MarketOrigin } from "./metadata.ts";
@@ -22,9 +22,8 @@ export async function backUpFiles(
   output: BackupOutput,
   signal: AbortSignal = new AbortController().signal,
 ): Promise<BackupContents> {
-  let snapshot: FileSnapshot | undefined;
   try {
-    snapshot = openFileSnapshot(directory, identity);
+    using snapshot = openFileSnapshot(directory, identity);
     const writer = new BackupWriter(output, origin);
     await writer.begin();
     const { nextOrder, position } = snapshot.state.counters;
@@ -51,7 +50,5 @@ export async function backUpFiles(
       `The database in ${directory} cannot be backed up: ${error.message}`,
       "Name another replica with --from, or restore an earlier backup.",
     );
-  } finally {
-    await snapshot?.close();
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import { existsSync } from "node:fs";
-import { OperatingFailure } from "../../lib/failure.ts";
+import { unavailableFailure } from "../../lib/failure.ts";
 import type { MarketState } from "../../market/state/state.ts";
 import type { Snapshot } from "../store/port.ts";
 import { snapshotState, statePartBytes } from "../store/snapshot-state.ts";
@@ -13,7 +13,8 @@ import { openFromOtherProcess, type ReplicaIdentity, setUpOrClose } from "./file
 import { withReadFailures } from "./file/file-failure.ts";
 import { prepareQueries } from "./queries.ts";
 
-export type FileSnapshot = Omit<Snapshot, "stateParts"> & { readonly state: MarketState };
+export type FileSnapshot = Omit<Snapshot, "stateParts" | "close"> &
+  Disposable & { readonly state: MarketState };
 
 /**
  * Opens a snapshot of the database in `dir`. Throws `OperatingFailure` if the file is missing, is damaged,
@@ -21,7 +22,7 @@ export type FileSnapshot = Omit<Snapshot, "stateParts"> & { readonly state: Mark
  */
 export function openFileSnapshot(dir: string, identity: ReplicaIdentity): FileSnapshot {
   const file = storeFile(dir);
-  if (!existsSync(file)) throw new OperatingFailure("unavailable", `${file} does not exist`);
+  if (!existsSync(file)) throw unavailableFailure(`${file} does not exist`);
   const reading = <T>(read: () => T): T => withReadFailures(file, read);
   const opened = reading(() => openFromOtherProcess(file, identity));
   return setUpOrClose(opened, (database) => {
@@ -32,7 +33,7 @@ export function openFileSnapshot(dir: string, identity: ReplicaIdentity): FileSn
       ...entry,
       state: reading(() => snapshotState({ stateParts })),
       rows: async (table, cursor, maxBytes) => reading(() => queries.snapshotRows(table, cursor, maxBytes)),
-      close: async () => database[Symbol.dispose](),
+      [Symbol.dispose]: () => database[Symbol.dispose](),
     };
   });
 }

@@ -68,14 +68,12 @@ export function countOrders(
   data: string,
   lists: readonly (readonly number[])[],
 ): readonly (readonly OrderCount[])[] | undefined {
-  const view = openMostAdvancedView(data);
+  using view = openMostAdvancedView(data);
   try {
     return view && lists.map((times) => countOrdersAtTimes(view, times));
   } catch (error) {
     if (!isSqliteError(error) && !isUnsafeIntegerError(error)) throw error;
     return undefined;
-  } finally {
-    view?.close();
   }
 }
 

@@ -408,9 +408,8 @@ export class SupervisedProcess {
     // SIGCONT.
     child.kill("SIGCONT");
     this.#send({ kind: "stop", isMarketStopping });
-    const timer = setTimeout(() => child.kill("SIGKILL"), withinMs);
+    using _killTimer = setTimeout(() => child.kill("SIGKILL"), withinMs);
     await this.#exitPromise?.promise;
-    clearTimeout(timer);
   }
 
   /**

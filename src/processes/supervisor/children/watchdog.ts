@@ -47,14 +47,11 @@ export class Watchdog {
     this.#closed = true;
     const shell = this.#shell;
     if (shell === undefined) return;
-    const { promise, resolve } = Promise.withResolvers<void>();
     // Kill the watchdog's shell if it does not exit in time: it may have been paused by SIGSTOP.
-    const timer = setTimeout(() => shell.kill("SIGKILL"), closeTimeoutMs);
-    shell.once("close", () => resolve());
+    using _killTimer = setTimeout(() => shell.kill("SIGKILL"), closeTimeoutMs);
     shell.ref();
     shell.stdin?.end();
-    await promise;
-    clearTimeout(timer);
+    await new Promise((resolve) => shell.once("close", resolve));
   }
 
   #sendPids(): void {

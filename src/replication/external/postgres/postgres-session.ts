@@ -141,12 +141,10 @@ export class PostgresSession {
    */
   async run<Row>(text: string, values: readonly unknown[] = []): Promise<readonly Row[]> {
     this.#lastWarning = undefined;
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(this.#cancelTimedOutStatement()), this.#timeoutMs);
-    });
+    const late = Promise.withResolvers<never>();
+    using _timer = setTimeout(() => late.reject(this.#cancelTimedOutStatement()), this.#timeoutMs);
     try {
-      const rows = await Promise.race([this.#query<Row>(text, values), late]);
+      const rows = await Promise.race([this.#query<Row>(text, values), late.promise]);
       if (this.#lastWarning === undefined) return rows;
       throw new PostgresError(
         this.endpoint,
@@ -154,8 +152,6 @@ export class PostgresSession {
       );
     } catch (error) {
       throw toPostgresError(this.endpoint, error);
-    } finally {
-      clearTimeout(timer);
     }
   }
 

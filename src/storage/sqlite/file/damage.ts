@@ -149,12 +149,8 @@ export function removeCopyMark(dir: string): void {
  * there is no database. Throws `OperatingFailure("wrong-data")` if the directory is in use.
  */
 export function quarantineStore(dir: string): QuarantinedFile | undefined {
-  const lock = lockDirectory(dir);
-  try {
-    return quarantineFiles(dir, new StoreDamage("it was set aside by request"));
-  } finally {
-    lock.release();
-  }
+  using _lock = lockDirectory(dir);
+  return quarantineFiles(dir, new StoreDamage("it was set aside by request"));
 }
 
 /**
