@@ -8,7 +8,6 @@
 import { join } from "node:path";
 import { apply, type Command, decodeBatch, emptyMarket, type Reply, schema } from "../../app/schema.ts";
 import type { Batch } from "../../market/core/apply.ts";
-import type { Market } from "../../market/state/market.ts";
 import { NeededRows, StoredRowCache } from "../../market/state/stored-rows.ts";
 import { decodeMembership, type Membership } from "../../replication/raft/membership.ts";
 import type { Entry } from "../../replication/raft/message.ts";
@@ -28,48 +27,9 @@ export interface ReplayedEntry {
   readonly replies: readonly Reply[] | undefined;
 }
 
-/** Applies entries to a market in memory and keeps the rows that later entries need. */
-class Replay {
-  readonly #market: Market = emptyMarket();
-  readonly #rowCache: StoredRowCache;
-  /**
-   * The index of the last entry that can be replayed. The first pass over the log ended there, so later entries may
-   * need rows that were not kept.
-   */
-  readonly through: number;
-
-  /** `needed` lists the rows required to replay the log up to the index `through`. */
-  constructor(needed: NeededRows, through: number) {
-    this.#rowCache = new StoredRowCache(schema, needed);
-    this.through = through;
-  }
-
-  /**
-   * Applies one entry's commands and returns their replies. Call it for every entry in log order, beginning with the
-   * first.
-   */
-  apply(batch: Batch<Command>): readonly Reply[] {
-    const { replies, rows } = apply(this.#market, batch, this.#rowCache);
-    this.#rowCache.remember(rows);
-    return replies;
-  }
-}
-
 /** Decodes an entry's commands. Returns `null` for an entry without commands. */
 function decodeEntryBatch({ kind, payload }: Entry): Batch<Command> | null {
   return payload.length === 0 || kind === "membership" ? null : decodeBatch(payload);
-}
-
-async function prepareReplay(log: string, identity: ReplicaFiles["identity"]): Promise<Replay> {
-  const needed = new NeededRows();
-  let through = 0;
-  await readLog(log, identity, (entry) => {
-    for (const command of decodeEntryBatch(entry)?.commands ?? [])
-      needed.add(schema.kindOf(command).loads(command));
-    through = entry.index;
-    return true;
-  });
-  return new Replay(needed, through);
 }
 
 /**
@@ -82,16 +42,32 @@ export async function replayLog(
   each: (entry: ReplayedEntry) => boolean,
 ): Promise<void> {
   const log = join(directory, "log");
-  let replay: Replay | undefined = await prepareReplay(log, identity);
+  const needed = new NeededRows();
+  // The first pass ends at this index, so later entries may need rows that the replay does not keep.
+  let lastReplayable = 0;
+  await readLog(log, identity, (entry) => {
+    for (const command of decodeEntryBatch(entry)?.commands ?? [])
+      needed.add(schema.kindOf(command).loads(command));
+    lastReplayable = entry.index;
+    return true;
+  });
+
+  const market = emptyMarket();
+  const rowCache = new StoredRowCache(schema, needed);
+  const replay = (batch: Batch<Command>): readonly Reply[] => {
+    const { replies, rows } = apply(market, batch, rowCache);
+    rowCache.remember(rows);
+    return replies;
+  };
   let first: number | undefined;
   await readLog(log, identity, (entry) => {
     const { index, term, kind, payload } = entry;
     const members = kind === "membership" ? decodeMembership(payload) : undefined;
     const batch = decodeEntryBatch(entry);
     first ??= index;
-    if (first > 1 || index > (replay?.through ?? 0)) replay = undefined;
+    const canReplay = first <= 1 && index <= lastReplayable;
     const committed = index <= through;
-    const replies = committed && batch !== null ? replay?.apply(batch) : undefined;
+    const replies = canReplay && committed && batch !== null ? replay(batch) : undefined;
     return each({ index, term, committed, members, batch, replies });
   });
 }

@@ -1,7 +1,7 @@
 /** Where a backup is written: standard output, or a file that gets its name only once the backup is complete. */
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { type FileHandle, link, open, rename, rm, unlink } from "node:fs/promises";
+import { link, open, rename, rm, unlink } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { type CommandFailure, commandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { systemErrorCode } from "../../lib/failure.ts";
@@ -32,13 +32,44 @@ export async function openFileOutput(file: string, force: boolean): Promise<Back
   if (!force && existsSync(path)) throw fileExistsFailure(path);
   const directory = dirname(path);
   const temporary = join(directory, `.${basename(path)}.${randomBytes(4).toString("hex")}.part`);
-  let handle: FileHandle;
-  try {
-    handle = await open(temporary, "ax", backupFileMode);
-  } catch (error) {
+  const handle = await open(temporary, "ax", backupFileMode).catch((error: unknown) => {
     throw unwritableFailure(path, error);
-  }
-  return new FileOutput(path, temporary, handle, force);
+  });
+  let writtenBytes = 0;
+  let unsyncedBytes = 0;
+  return {
+    async write(bytes) {
+      try {
+        await handle.appendFile(bytes);
+        writtenBytes += bytes.length;
+        unsyncedBytes += bytes.length;
+        if (unsyncedBytes < syncEveryBytes) return;
+        unsyncedBytes = 0;
+        await handle.datasync();
+      } catch (error) {
+        throw unwritableFailure(path, error);
+      }
+    },
+    async restart() {
+      await handle.truncate(0);
+      writtenBytes = 0;
+    },
+    async finish() {
+      try {
+        await handle.sync();
+        await handle.close();
+        await (force ? rename : moveUnlessExists)(temporary, path);
+        syncDirectory(directory);
+      } catch (error) {
+        throw unwritableFailure(path, error);
+      }
+      return writtenBytes;
+    },
+    async discard() {
+      await handle.close().catch(() => undefined);
+      await rm(temporary, { force: true });
+    },
+  };
 }
 
 function unwritableFailure(path: string, error: unknown): unknown {
@@ -46,68 +77,16 @@ function unwritableFailure(path: string, error: unknown): unknown {
   return commandFailure(`${path} cannot be written: ${(error as Error).message}.`);
 }
 
-class FileOutput implements BackupDestination {
-  readonly #path: string;
-  readonly #temporaryPath: string;
-  readonly #handle: FileHandle;
-  readonly #force: boolean;
-  #bytesWritten = 0;
-  #unsyncedBytes = 0;
-
-  constructor(path: string, temporary: string, handle: FileHandle, force: boolean) {
-    this.#path = path;
-    this.#temporaryPath = temporary;
-    this.#handle = handle;
-    this.#force = force;
+async function moveUnlessExists(from: string, to: string): Promise<void> {
+  try {
+    // Unlike a rename, a link never replaces a file that was created in the meantime.
+    await link(from, to);
+  } catch (error) {
+    if (systemErrorCode(error) === "EEXIST") throw fileExistsFailure(to);
+    // Fall back to a rename, because not every file system supports hard links.
+    return await rename(from, to);
   }
-
-  async write(bytes: Uint8Array): Promise<void> {
-    try {
-      await this.#handle.appendFile(bytes);
-      this.#bytesWritten += bytes.length;
-      this.#unsyncedBytes += bytes.length;
-      if (this.#unsyncedBytes < syncEveryBytes) return;
-      this.#unsyncedBytes = 0;
-      await this.#handle.datasync();
-    } catch (error) {
-      throw unwritableFailure(this.#path, error);
-    }
-  }
-
-  async restart(): Promise<void> {
-    await this.#handle.truncate(0);
-    this.#bytesWritten = 0;
-  }
-
-  async finish(): Promise<number> {
-    try {
-      await this.#handle.sync();
-      await this.#handle.close();
-      await this.#moveToFinalPath();
-      syncDirectory(dirname(this.#path));
-    } catch (error) {
-      throw unwritableFailure(this.#path, error);
-    }
-    return this.#bytesWritten;
-  }
-
-  async #moveToFinalPath(): Promise<void> {
-    if (this.#force) return await rename(this.#temporaryPath, this.#path);
-    try {
-      // Unlike a rename, a link never replaces a file that was created in the meantime.
-      await link(this.#temporaryPath, this.#path);
-    } catch (error) {
-      if (systemErrorCode(error) === "EEXIST") throw fileExistsFailure(this.#path);
-      // Fall back to a rename, because not every file system supports hard links.
-      return await rename(this.#temporaryPath, this.#path);
-    }
-    return await unlink(this.#temporaryPath);
-  }
-
-  async discard(): Promise<void> {
-    await this.#handle.close().catch(() => undefined);
-    await rm(this.#temporaryPath, { force: true });
-  }
+  return await unlink(from);
 }
 
 /**
