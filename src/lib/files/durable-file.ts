@@ -6,13 +6,10 @@ import { renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { syncDirectory } from "./sync-directory.ts";
 
-/**
- * Writes a file atomically and durably. The permissions `mode` apply from the file's creation, so other users never get
- * a chance to read a secret in it.
- */
-export function writeDurably(path: string, content: string | Uint8Array, mode = 0o600): void {
+/** Writes a file atomically and durably. It is private from its creation, so other users never get to read a secret in it. */
+export function writeDurably(path: string, content: string | Uint8Array): void {
   const temporary = `${path}.tmp`;
-  writeFileSync(temporary, content, { mode, flush: true });
+  writeFileSync(temporary, content, { mode: 0o600, flush: true });
   renameSync(temporary, path);
   syncDirectory(dirname(path));
 }

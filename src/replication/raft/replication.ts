@@ -105,10 +105,6 @@ export function clearDoubt(raft: Raft): void {
   raft.effects.push({ kind: "doubt-cleared" });
 }
 
-export function handleReceived(raft: Raft, message: Received): void {
-  recordReply(raft, message);
-}
-
 export function handleAccepted(raft: Raft, message: Accepted): void {
   const progress = progressOf(raft, message.from);
   assert(message.match <= raft.log.lastIndex, "a follower acknowledges no more than it was sent");
@@ -149,7 +145,7 @@ export function handleRejected(raft: Raft, message: Rejected): void {
 }
 
 /** Records the follower's status from any reply of this term. Even a rejection confirms the heartbeat round. */
-function recordReply(raft: Raft, message: Received | Accepted | Rejected): void {
+export function recordReply(raft: Raft, message: Received | Accepted | Rejected): void {
   const progress = progressOf(raft, message.from);
   recordResponseTime(progress, message.round, raft.now);
   progress.lastContactAt = raft.now;

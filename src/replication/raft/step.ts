@@ -54,9 +54,9 @@ import {
 import {
   handleAccepted,
   handleAppend,
-  handleReceived,
   handleRejected,
   recordIncarnation,
+  recordReply,
   rejectStaleLeader,
 } from "./replication.ts";
 
@@ -244,7 +244,7 @@ function receive(raft: Raft, message: Message): void {
       if (raft.leaderState?.progress.has(message.from) === false) return;
       if (message.term > raft.term) return becomeFollower(raft, message.term, undefined);
       if (message.term < raft.term || raft.leaderState === undefined) return;
-      if (message.kind === "received") return handleReceived(raft, message);
+      if (message.kind === "received") return recordReply(raft, message);
       if (message.kind === "rejected") return handleRejected(raft, message);
       handleAccepted(raft, message);
       return raft.leaderState === undefined ? undefined : advanceTransfer(raft, raft.leaderState);

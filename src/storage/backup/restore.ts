@@ -1,13 +1,13 @@
 /** Restores a backup in two passes: the first checks the file, the second fills a store from it. */
 
-import { latestRules, schema, supportsRulesVersion } from "../../app/schema.ts";
-import { ByteReader, DecodeError } from "../../lib/bytes.ts";
+import { latestRules, supportsRulesVersion } from "../../app/schema.ts";
+import { DecodeError } from "../../lib/bytes.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { logIndex, term } from "../../lib/units.ts";
 import type { MarketState } from "../../market/state/state.ts";
-import { readState } from "../../market/state/state-codec.ts";
 import type { Restoration } from "../../protocol/restoration.ts";
 import type { Store } from "../store/port.ts";
+import { snapshotState } from "../store/snapshot-state.ts";
 import { BackupDamaged, type BackupFile, readChunks } from "./chunks.ts";
 import {
   type BackupContents,
@@ -70,10 +70,7 @@ export async function fillStore(
 
 function decodeStateParts(parts: readonly Uint8Array[]): MarketState {
   try {
-    const reader = new ByteReader(Buffer.concat(parts));
-    const state = readState(schema, reader);
-    reader.end();
-    return state;
+    return snapshotState({ stateParts: parts });
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     throw new BackupDamaged(`The backup's state cannot be read: ${error.message}.`, error);

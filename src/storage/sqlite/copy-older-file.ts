@@ -4,10 +4,9 @@ import { schema } from "../../app/schema.ts";
 import { equalHash } from "../../lib/hash128.ts";
 import { type AppendOnlyTable, encodeRange, rowFormats } from "../store/row-ranges.ts";
 import { indexWriter } from "./indexes/index-writer.ts";
-import { readLoadedState } from "./load-state.ts";
+import { encodeTable, readLoadedState } from "./load-state.ts";
 import { revenueWriter } from "./revenue/revenue-writer.ts";
 import { searchWriter } from "./search/search-writer.ts";
-import { readTable } from "./tables/described-tables.ts";
 import { fileOf, transactional } from "./tables/statements.ts";
 import { countersFromColumns, readRowsFrom, readState } from "./tables/tables.ts";
 import { loadedRowsPart, sealMismatch } from "./verify-loaded-rows.ts";
@@ -29,10 +28,7 @@ export function readOlderState(old: DatabaseSync): OlderState {
   const { index, term, state, copying, loadedHash } = readLoadedState(old, schema.tables);
   const row = readState(old);
   if (row === undefined) return { own: undefined, isSealed: false, copying };
-  const tables = schema.tables.map((table) => [
-    table.name,
-    [encodeRange(readTable(old, table), table.row.write, Number.POSITIVE_INFINITY)],
-  ]);
+  const tables = schema.tables.map((table) => [table.name, [encodeTable(old, table)]]);
   const own: StateToInstall = {
     index,
     term,

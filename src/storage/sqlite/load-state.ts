@@ -54,15 +54,13 @@ export function loadWithoutItems(
   database: DatabaseSync,
 ): LoadedState & { readonly ranges: ReadonlyMap<string, Uint8Array> } {
   const loaded = readLoadedState(database, schema.tables);
-  const ranges = new Map<string, Uint8Array>();
-  for (const table of loaded.state === undefined ? [] : schema.tables)
-    if (table !== itemsTable)
-      ranges.set(
-        table.name,
-        encodeRange(readTable(database, table), table.row.write, Number.POSITIVE_INFINITY),
-      );
-  return { ...loaded, ranges };
+  const tables = loaded.state === undefined ? [] : schema.tables.filter((table) => table !== itemsTable);
+  return { ...loaded, ranges: new Map(tables.map((table) => [table.name, encodeTable(database, table)])) };
 }
+
+/** Encodes all rows of a table as one range (row-ranges.ts). */
+export const encodeTable = (database: DatabaseSync, table: Table): Uint8Array =>
+  encodeRange(readTable(database, table), table.row.write, Number.POSITIVE_INFINITY);
 
 /**
  * Reads the next batch of items with ids above `after`. They are returned encoded (row-ranges.ts), because bytes pass

@@ -207,8 +207,7 @@ export class ReadDispatcher {
         ? Number.POSITIVE_INFINITY
         : Math.min(read.catalogUntilMs, nowMs);
       if (read.switchesLeft > 0) this.#schedule(read, nowMs + queryLimits.slowAfterMs);
-      const frame = frames.get(link) ?? [];
-      if (frame.length === 0) frames.set(link, frame);
+      const frame = frames.getOrInsert(link, []);
       // Send a cheap probe query just before each list query, to tell an overloaded process from a stopped one. An
       // overloaded process answers the probe but refuses the list query.
       if (read.recipient === "list") frame.push(Object.assign(this.#addProbe(nowMs, read, link), { link }));

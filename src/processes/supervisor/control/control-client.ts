@@ -1,4 +1,5 @@
 /** The client side of the control socket, for subcommands. */
+import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { join, resolve as resolvePath } from "node:path";
@@ -25,13 +26,11 @@ async function connectToSupervisor(directory: string): Promise<Socket> {
     );
   }
   const socket = connect(file.socket);
-  const { promise, resolve, reject } = Promise.withResolvers<Socket>();
-  socket.once("connect", () => resolve(socket));
-  socket.once("error", (error) => {
+  await once(socket, "connect").catch((cause: unknown) => {
     const causes = "it has crashed or was killed, or the directory was copied while it ran";
-    reject(new NotRunning(`No market is running in ${directory} (${causes}).`, { cause: error }));
+    throw new NotRunning(`No market is running in ${directory} (${causes}).`, { cause });
   });
-  return await promise;
+  return socket;
 }
 
 /**

@@ -69,8 +69,7 @@ export async function measureBytesOnDisk(
  * Rejects if the directory cannot be read.
  */
 export async function measureDisk(directory: string): Promise<DiskUsage> {
-  let fullest = await statfs(directory);
-  const disks = [fullest];
+  const disks = [await statfs(directory)];
   let dataBytes = 0;
   for (const name of await readdir(directory)) {
     if (name === warmUpFolder) continue;
@@ -78,11 +77,9 @@ export async function measureDisk(directory: string): Promise<DiskUsage> {
     const isReplica = /^order-\d+$/.test(name);
     dataBytes += await measureBytesOnDisk(path, isReplica ? stat : lstat);
     const disk = isReplica ? await statfs(path).catch(() => undefined) : undefined;
-    if (disk === undefined) continue;
-    disks.push(disk);
-    if (disk.bavail * disk.bsize < fullest.bavail * fullest.bsize) fullest = disk;
+    if (disk !== undefined) disks.push(disk);
   }
-  const { bavail, blocks, bsize } = fullest;
+  const { bavail, blocks, bsize } = disks.reduce((a, b) => (b.bavail * b.bsize < a.bavail * a.bsize ? b : a));
   const inodes = disks.flatMap((disk) => freeSpaceOf(disk).freeInodes ?? []);
   return {
     dataBytes,
