@@ -4,7 +4,7 @@
  */
 import { decideDryOrder, dryOrderRow, type NewOrderCommand } from "../../app/dry-order.ts";
 import { type Command, schema } from "../../app/schema.ts";
-import { OperatingFailure } from "../../lib/failure.ts";
+import { unavailableFailure } from "../../lib/failure.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { changesAsOf } from "../../market/changes/order-changes.ts";
 import type { Market } from "../../market/state/market.ts";
@@ -63,7 +63,7 @@ export class DryOrders {
           states.map((state) => ({ order: state.order, ...changesAsOf(state, market.position) })),
         );
     }
-    throw new OperatingFailure("unavailable", "The order kept changing during the dry run.");
+    throw unavailableFailure("The order kept changing during the dry run.");
   }
 
   #decide(command: NewOrderCommand, states: readonly OrderState[]): Page {

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { latestRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
-import { OperatingFailure } from "../../lib/failure.ts";
+import { OperatingFailure, unavailableFailure } from "../../lib/failure.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { marketNow, testClock } from "../../lib/market-clock.ts";
 import type { ServiceAddress } from "../../lib/net/address.ts";
@@ -206,8 +206,7 @@ async function openStorage(
       host.reached?.(market.position);
       flushThen(() =>
         host.fatal(
-          new OperatingFailure(
-            "unavailable",
+          unavailableFailure(
             `The market's log in etcd or PostgreSQL has lost data, or was replaced by another log. This replica restarts, and checks whether orders are missing from the log. Run ${quoteCommand("status")} to see the result.`,
           ),
         ),

@@ -12,7 +12,7 @@ import { schema } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { ByteWriter } from "../../lib/bytes.ts";
 import { varint } from "../../lib/codec.ts";
-import { OperatingFailure } from "../../lib/failure.ts";
+import { unavailableFailure } from "../../lib/failure.ts";
 import { orderNumber, type Position, position as toPosition } from "../../lib/units.ts";
 import { changesAsOf } from "../../market/changes/order-changes.ts";
 import { lookUpByCleanName } from "../../market/items/item-table.ts";
@@ -56,8 +56,7 @@ export function runQuery(
 ): Page | Promise<Page> | ListTask {
   const { position } = market;
   // "Not found" could be wrong while initial items are missing, and front-ends know nothing of older rules.
-  if (!isServable(market))
-    return Promise.reject(new OperatingFailure("unavailable", "The market is still starting."));
+  if (!isServable(market)) return Promise.reject(unavailableFailure("The market is still starting."));
   if (isItemQuery(query)) return queryItems(() => market, itemRow, query);
   switch (query.kind) {
     case "order":

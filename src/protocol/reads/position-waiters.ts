@@ -3,7 +3,7 @@
  * reached.
  */
 import { assert } from "../../lib/assert.ts";
-import { OperatingFailure } from "../../lib/failure.ts";
+import { type OperatingFailure, unavailableFailure } from "../../lib/failure.ts";
 import type { Position } from "../../lib/units.ts";
 import { requestTimeouts } from "../request-deadlines.ts";
 
@@ -70,9 +70,7 @@ export class PositionWaiters {
     if (position <= this.#position) return Promise.resolve();
     if (this.#isClosed) return Promise.reject(stoppingFailure());
     if (this.#waiters.length >= waitersMax) {
-      return Promise.reject(
-        new OperatingFailure("unavailable", "Too many reads are waiting for this process to catch up."),
-      );
+      return Promise.reject(unavailableFailure("Too many reads are waiting for this process to catch up."));
     }
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const deadlineMs = this.#now() + requestTimeouts.readDeadlineMs;
@@ -98,12 +96,7 @@ export class PositionWaiters {
     if (due.length === 0) return;
     this.#setWaiters(firstAlive === -1 ? [] : this.#waiters.slice(firstAlive));
     for (const { target, reject } of due) {
-      reject(
-        new OperatingFailure(
-          "unavailable",
-          `This process timed out while catching up to log position ${target}.`,
-        ),
-      );
+      reject(unavailableFailure(`This process timed out while catching up to log position ${target}.`));
     }
   }
 
@@ -118,5 +111,5 @@ export class PositionWaiters {
 
 /** The error for requests that are still waiting when the process stops. */
 export function stoppingFailure(): OperatingFailure {
-  return new OperatingFailure("unavailable", "This process is stopping.");
+  return unavailableFailure("This process is stopping.");
 }

@@ -1,6 +1,6 @@
 /** Carries out `restore --replaces`: seals the old market's log on etcd or PostgreSQL, so that no host sells there again. */
 
-import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { commandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import { externalLogReader } from "../../processes/inspection/stored-log.ts";
 import {
@@ -68,13 +68,10 @@ export async function prepareReplacement(
     );
   return async ({ file: { cluster: restoredId } }) => {
     if (await sealLog(url, record, restoredId).catch(() => false)) return;
-    throw new CommandFailure(
-      exitCodes.failure,
+    throw commandFailure(
       "The restore was not completed, because the log of --replaces could not be sealed. Its market has run meanwhile, another restore has replaced it, or its engine did not answer.",
-      [
-        "If another restore has succeeded, join that market with an empty directory.",
-        `Otherwise check the engine, run ${quoteCommand("down")} on each old host, and restore again, with a new name in --log.`,
-      ],
+      "If another restore has succeeded, join that market with an empty directory.",
+      `Otherwise check the engine, run ${quoteCommand("down")} on each old host, and restore again, with a new name in --log.`,
     );
   };
 }

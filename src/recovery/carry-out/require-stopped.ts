@@ -4,7 +4,7 @@
  * of each readable history (`facts.contents`), and the operator has made a *choice* by those counts.
  */
 import { present } from "../../lib/assert.ts";
-import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { commandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { poll } from "../../lib/waiting.ts";
 import { replicasOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import { waitForEarlierProcesses } from "../../processes/supervisor/data-directory/data-directory-lock.ts";
@@ -81,10 +81,9 @@ export async function requireChosenHistoriesStopped(
       dropsNewestChanges &&
       lastArchivedIndex((await findArchivedMarket(history)).inventory) > lastCountedIndex
     )
-      throw new CommandFailure(
-        exitCodes.failure,
+      throw commandFailure(
         `Nothing was restored, because ${history} has grown since its orders were counted.`,
-        ["Run this command without --choose to see the current choices."],
+        "Run this command without --choose to see the current choices.",
       );
   }
 }

@@ -6,7 +6,7 @@
 
 import { join } from "node:path";
 import { present } from "../../lib/assert.ts";
-import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { commandFailure } from "../../lib/command-line/command-failure.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import { logIndex, replicaId, term } from "../../lib/units.ts";
 import { originOf } from "../../processes/inspection/market-origin.ts";
@@ -77,10 +77,9 @@ export async function restoreOnEngine(
     // the current data directory, the file would block `recover` after a failed swap, so `restoreInto` writes it afterwards.
     if (directory !== settings.data) writeClusterFile(directory, restored.file);
     if (await replaceMarket(url, record, { ...restored, base, tokenHash })) return;
-    throw new CommandFailure(
-      exitCodes.failure,
+    throw commandFailure(
       "The market was not replaced, because a host or another recovery has written to its log meanwhile.",
-      [`Stop every host, and run ${quoteCommand("recover")} again.`],
+      `Stop every host, and run ${quoteCommand("recover")} again.`,
     );
   };
   // The swap in `replaceMarket` begins the new log, so `beginLog` has nothing to do.

@@ -5,7 +5,7 @@
  */
 
 import { resolve } from "node:path";
-import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { commandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { quoteForMessage } from "../../lib/command-line/flags.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
@@ -128,12 +128,9 @@ async function carryOutChoice(
 ): Promise<Outcome> {
   const choice = [...plan.choices, ...(plan.otherChoices ?? [])].find((each) => each.id === id);
   if (choice === undefined)
-    throw new CommandFailure(
-      exitCodes.failure,
+    throw commandFailure(
       `${quoteForMessage(id)} is not among the choices now. No orders or stock were changed.`,
-      [
-        "A market may have run since it was offered, or --until or --undo has changed. Run this command without --choose to see the current choices.",
-      ],
+      "A market may have run since it was offered, or --until or --undo has changed. Run this command without --choose to see the current choices.",
     );
   const { log, orders, say, data: dataFlag, "quiet-for": quietSeconds } = request;
   const name = survey.cluster?.file.host?.name ?? request["host-name"] ?? defaultHostName();

@@ -6,7 +6,7 @@
  */
 
 import { unreachable } from "../../lib/assert.ts";
-import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { commandFailure } from "../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import { countWithNoun } from "../../protocol/process-events.ts";
 import type { RelatedMarketWarning, RestoreWarning } from "../plan/restore-warning.ts";
@@ -61,5 +61,5 @@ function describeRelatedMarket(market: RelatedMarketWarning): string {
 export function refuseUnreadable({ id, location }: { id: string; location: string }, error: Error): never {
   const message = `Nothing was restored, because the erasures and revocations of ${location} cannot be read: ${error.message}`;
   const advice = `Make it readable, or run this command again with --undo ${id} and repeat them by hand.`;
-  throw new CommandFailure(exitCodes.failure, message, [advice]);
+  throw commandFailure(message, advice);
 }

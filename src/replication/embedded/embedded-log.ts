@@ -7,7 +7,7 @@
  * followers while its own disk is still writing it, and the next entry can be prepared meanwhile.
  */
 import { assert, present, unreachable } from "../../lib/assert.ts";
-import { ignoreOperatingFailure, OperatingFailure } from "../../lib/failure.ts";
+import { ignoreOperatingFailure, OperatingFailure, unavailableFailure } from "../../lib/failure.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import type { ConnectionHandler } from "../../lib/net/listener.ts";
 import { RestingTimer } from "../../lib/net/resting-timer.ts";
@@ -372,15 +372,9 @@ export class EmbeddedLog implements ReplicatedLog {
     // Also ask the Raft core. It learns of freed disk space slightly later than this class, and appends nothing until
     // then.
     if (!this.hasRoom || raft.diskSpace !== "available" || !majorityHasDiskSpace(raft))
-      throw new OperatingFailure(
-        "unavailable",
-        "The leader's disk, or the disks of a majority of the replicas, are full.",
-      );
+      throw unavailableFailure("The leader's disk, or the disks of a majority of the replicas, are full.");
     if (this.#pendingAppends.bytes + payload.length > logLimits.uncommittedBytes) {
-      throw new OperatingFailure(
-        "unavailable",
-        "Too many writes are waiting to be committed. Try again later.",
-      );
+      throw unavailableFailure("Too many writes are waiting to be committed. Try again later.");
     }
     const index = logIndex(raft.log.lastIndex + 1);
     this.#pendingAppends.add(index, { term: raft.term, token, bytes: payload.length });

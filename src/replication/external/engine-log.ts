@@ -9,7 +9,7 @@
  * two competing writes succeeds.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { OperatingFailure } from "../../lib/failure.ts";
+import { OperatingFailure, unavailableFailure } from "../../lib/failure.ts";
 import type { Random } from "../../lib/random.ts";
 import { type LogIndex, logIndex, type ReplicaId, type Term, term } from "../../lib/units.ts";
 import { within } from "../../lib/waiting.ts";
@@ -262,10 +262,7 @@ export class EngineLog implements OperatedLog {
     const leader = this.#leader;
     if (leader === undefined || leader.term !== fence || this.#closed) throw notLeaderFailure();
     if (this.#pendingAppends.bytes + payload.length > engineLimits.pendingBytes)
-      throw new OperatingFailure(
-        "unavailable",
-        "Too many writes are waiting to be committed. Try again later.",
-      );
+      throw unavailableFailure("Too many writes are waiting to be committed. Try again later.");
     const index = leader.append(payload);
     this.#pendingAppends.add(index, { term: fence, token, bytes: payload.length });
     this.#reader.cacheOwnEntry({ index, term: fence, payload });
@@ -284,10 +281,7 @@ export class EngineLog implements OperatedLog {
     if (enrolled !== undefined) await enrolled;
     if (this.#leader !== leader) throw notLeaderFailure();
     if (!answered)
-      throw new OperatingFailure(
-        "unavailable",
-        "The database that keeps the log (etcd or PostgreSQL) does not answer.",
-      );
+      throw unavailableFailure("The database that keeps the log (etcd or PostgreSQL) does not answer.");
     const { released } = this.#reader;
     return released > leader.inheritedIndex ? released : leader.inheritedIndex;
   }

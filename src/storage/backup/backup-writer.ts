@@ -5,7 +5,7 @@
  */
 
 import { schema } from "../../app/schema.ts";
-import { OperatingFailure } from "../../lib/failure.ts";
+import { OperatingFailure, unavailableFailure } from "../../lib/failure.ts";
 import { equalHash, HashSum } from "../../lib/hash128.ts";
 import type { LogIndex, Term } from "../../lib/units.ts";
 import { isBootstrapped } from "../../market/state/market.ts";
@@ -96,8 +96,7 @@ export class BackupWriter implements IncomingCopy {
     this.#output.onState?.();
     const { counters, items } = state;
     if (!isBootstrapped(state)) {
-      throw new OperatingFailure(
-        "unavailable",
+      throw unavailableFailure(
         `The market is still being created: ${items.length} of its ${state.definition.itemCount} items are loaded. Back it up once \`up\` says that it is ready.`,
       );
     }

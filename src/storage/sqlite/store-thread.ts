@@ -5,7 +5,7 @@
 
 import type { Worker } from "node:worker_threads";
 import { unreachable } from "../../lib/assert.ts";
-import { OperatingFailure } from "../../lib/failure.ts";
+import { OperatingFailure, unavailableFailure } from "../../lib/failure.ts";
 import { moduleUrl } from "../../lib/module-url.ts";
 import { startThread } from "../../lib/threads/start-thread.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
@@ -90,9 +90,7 @@ export class StoreThread<Calls extends CallableFunctions<Calls>> {
   ): Promise<ReturnType<Calls[Name]>> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     if (this.#pending.size >= pendingCallsMax)
-      return Promise.reject(
-        new OperatingFailure("unavailable", "too many requests are waiting for the store"),
-      );
+      return Promise.reject(unavailableFailure("too many requests are waiting for the store"));
     const call: ThreadCall = { id: this.#nextId++, name, args };
     const result = Promise.withResolvers<never>();
     this.#pending.set(call.id, result);
@@ -144,7 +142,7 @@ export class StoreThread<Calls extends CallableFunctions<Calls>> {
    * only one more attempt.
    */
   async close(): Promise<void> {
-    const closed = new OperatingFailure("unavailable", "the store is closed");
+    const closed = unavailableFailure("the store is closed");
     this.#failure ??= closed;
     this.#worker.postMessage("close");
     await this.#exited;

@@ -7,7 +7,7 @@ import { schema } from "../../app/schema.ts";
 import { assert, present } from "../../lib/assert.ts";
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import { DecodeError } from "../../lib/bytes.ts";
-import { OperatingFailure } from "../../lib/failure.ts";
+import { OperatingFailure, unavailableFailure } from "../../lib/failure.ts";
 import { equalHash, formatHash, type Hash128 } from "../../lib/hash128.ts";
 import {
   type LogIndex,
@@ -306,9 +306,8 @@ export class MemoryStore implements Store {
   }
 
   #assertHasState(): void {
-    if (this.#copying)
-      throw new OperatingFailure("unavailable", "another replica's state is being copied into the store");
-    if (this.#counters === undefined) throw new OperatingFailure("unavailable", "the store is empty");
+    if (this.#copying) throw unavailableFailure("another replica's state is being copied into the store");
+    if (this.#counters === undefined) throw unavailableFailure("the store is empty");
   }
 
   async beginCopy(): Promise<IncomingCopy> {

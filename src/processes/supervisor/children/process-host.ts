@@ -5,7 +5,7 @@
 
 import { Socket } from "node:net";
 import { latestRules } from "../../../app/schema.ts";
-import { OperatingFailure } from "../../../lib/failure.ts";
+import { OperatingFailure, unavailableFailure } from "../../../lib/failure.ts";
 import type { ServiceAddress } from "../../../lib/net/address.ts";
 import { linkFaults } from "../../../lib/net/link-faults.ts";
 import type { ListeningSocket } from "../../../lib/net/listening-socket.ts";
@@ -52,7 +52,7 @@ const fitnessValidMs = 10_000;
 
 function requireResponse<Answer>(answer: Answer | undefined): Answer {
   if (answer !== undefined) return answer;
-  throw new OperatingFailure("unavailable", "The supervisor does not respond.");
+  throw unavailableFailure("The supervisor does not respond.");
 }
 
 /** Returns the memory, CPU, start time and event loop metrics, which every process reports. */

@@ -2,7 +2,7 @@
  * Runs a temporary second replica, catalog or front-end inside a process. It serves a throwaway ("scratch") market that
  * is used to warm up the code. Its events and metrics are discarded.
  */
-import { OperatingFailure } from "../../../lib/failure.ts";
+import { unavailableFailure } from "../../../lib/failure.ts";
 import type { ProcessHost, RunningProcess } from "../../../protocol/process.ts";
 
 export interface ScratchRole {
@@ -28,8 +28,7 @@ export function startScratchRole(start: (host: ProcessHost) => Promise<RunningPr
     },
     cluster: () =>
       Promise.reject(
-        new OperatingFailure(
-          "unavailable",
+        unavailableFailure(
           "No status is available, because this is a temporary market that only warms up the code at startup.",
         ),
       ),

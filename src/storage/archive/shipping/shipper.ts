@@ -19,7 +19,7 @@
  */
 
 import { quoteCommand } from "../../../lib/command-to-type.ts";
-import { OperatingFailure } from "../../../lib/failure.ts";
+import { unavailableFailure } from "../../../lib/failure.ts";
 import { type LogIndex, logIndex } from "../../../lib/units.ts";
 import { unarchivedEntriesMax } from "../../../protocol/archive.ts";
 import type { OperatedLog } from "../../../replication/log/operated-log.ts";
@@ -462,7 +462,7 @@ export class Shipper {
 
   async #readLog(from: number, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
     const fail = (why: string): never => {
-      throw new OperatingFailure("unavailable", `the market's log cannot be read for archiving: ${why}`);
+      throw unavailableFailure(`the market's log cannot be read for archiving: ${why}`);
     };
     const entries = await this.#owner.log
       .read(logIndex(from), maxBytes)
