@@ -24,6 +24,7 @@ import { Catalog, type CatalogDependencies } from "../tiers/catalog.ts";
 import { FrontEnd } from "../tiers/frontend.ts";
 import { OrderReplica } from "../tiers/order.ts";
 import { pingTimeoutMs } from "../tiers/router.ts";
+import type { ServerDependencies } from "../tiers/server-dependencies.ts";
 import { type Codecs, createCodecs } from "../wires/all.ts";
 import { AnswerRecord } from "./answer-record.ts";
 import { clientRoutes } from "./client-routes.ts";
@@ -78,6 +79,11 @@ class ProcessContext {
     this.#name = name;
     this.#host = host;
     this.#timesDirectory = isExact && this.design.writesTimes ? config.timesDirectory : undefined;
+  }
+
+  serverDependencies({ id, directory }: CourseServerConfig): ServerDependencies {
+    const { design, market: rules, codecs, emit } = this;
+    return { id, design, rules, files: openDiskFiles(directory), codecs, emit };
   }
 
   /** Makes `handle` write the durations of its requests to files, if the system does so. */
@@ -142,21 +148,10 @@ export async function startCourseCatalog(
   onTrade?: CatalogDependencies["onTrade"],
 ): Promise<RunningProcess> {
   const context = new ProcessContext(config, host);
-  const { design, market: rules, emit, codecs, outgoing } = context;
-  const files = openDiskFiles(config.directory);
+  const { market: rules, outgoing } = context;
   const frontEnd = config.cache === 0 ? undefined : outgoing.link("frontend", config.frontend);
   const twins = [...context.links("catalog", config.catalogs).values()];
-  const catalog = new Catalog({
-    id: config.id,
-    design,
-    rules,
-    files,
-    codecs,
-    frontEnd,
-    twins,
-    emit,
-    onTrade,
-  });
+  const catalog = new Catalog({ ...context.serverDependencies(config), frontEnd, twins, onTrade });
   await context.start(async () => {
     await context.listen(context.timed(catalog.handle));
     await context.waitFor(twins, "file-time");
@@ -180,24 +175,13 @@ export async function startCourseOrder(
   host: TierHost,
 ): Promise<RunningProcess & Pick<OrderReplica, "executing">> {
   const context = new ProcessContext(config, host);
-  const { design, market: rules, emit, codecs, outgoing } = context;
-  const [files, frontEnd] = [openDiskFiles(config.directory), outgoing.link("frontend", config.frontend)];
+  const frontEnd = context.outgoing.link("frontend", config.frontend);
   const catalogs = context.links("catalog", config.catalogs);
   const peers = context.links(
     "order",
     config.orders.toSorted((a, b) => b.id - a.id),
   );
-  const replica = new OrderReplica({
-    id: config.id,
-    design,
-    rules,
-    files,
-    codecs,
-    frontEnd,
-    catalogs,
-    peers,
-    emit,
-  });
+  const replica = new OrderReplica({ ...context.serverDependencies(config), frontEnd, catalogs, peers });
   await context.start(async () => {
     await context.listen(context.timed(replica.handle));
     await context.waitFor(peers.values(), "file-time");

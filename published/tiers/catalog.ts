@@ -6,7 +6,6 @@
 import { present } from "../../src/lib/assert.ts";
 import { OperatingFailure } from "../../src/lib/failure.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
-import type { Design } from "../../src/protocol/designs.ts";
 import { countWithNoun } from "../../src/protocol/process-events.ts";
 import { contentsLimits, type StockedItem, type TierContents } from "../../src/protocol/tier-contents.ts";
 import {
@@ -21,10 +20,10 @@ import {
   type Request,
   tryToAsk,
 } from "../protocol/messages.ts";
-import { type Emit, Trace } from "../protocol/trace.ts";
-import type { Codecs } from "../wires/all.ts";
-import { type CourseFiles, DataFile } from "./files.ts";
-import { type CourseRules, changeFor, checkStock, refusal, tradeReply } from "./stock-check.ts";
+import { Trace } from "../protocol/trace.ts";
+import { DataFile } from "./files.ts";
+import type { ServerDependencies } from "./server-dependencies.ts";
+import { changeFor, checkStock, refusal, tradeReply } from "./stock-check.ts";
 
 /**
  * How long the catalog waits for the front-end to acknowledge an invalidation, and for its twins to acknowledge a change.
@@ -35,17 +34,11 @@ const forwardTimeoutMs = 750;
 /** How many items the periodic line about the stock names. */
 const loggedItemsMax = 10;
 
-export interface CatalogDependencies {
-  readonly id: number;
-  readonly design: Design;
-  readonly rules: CourseRules;
-  readonly files: CourseFiles;
-  readonly codecs: Codecs;
+export interface CatalogDependencies extends ServerDependencies {
   /** Absent if the front-end has no cache to invalidate. */
   readonly frontEnd: Link | undefined;
   /** The other catalogs. Only Pygmy has any. */
   readonly twins: readonly Link[];
-  readonly emit: Emit;
   /** Called for each order that has changed the stock, even if the order server has died meanwhile. */
   readonly onTrade?: ((change: ItemChange) => void) | undefined;
 }

@@ -7,7 +7,6 @@
  */
 
 import { within } from "../../src/lib/waiting.ts";
-import type { Design } from "../../src/protocol/designs.ts";
 import type { ProcessStatus } from "../../src/protocol/process.ts";
 import { countWithNoun } from "../../src/protocol/process-events.ts";
 import {
@@ -20,12 +19,11 @@ import {
   type Reply,
   tryToAsk,
 } from "../protocol/messages.ts";
-import { type Emit, Trace } from "../protocol/trace.ts";
-import type { Codecs } from "../wires/all.ts";
+import { Trace } from "../protocol/trace.ts";
 import { ExecutionRecord } from "./execution-record.ts";
-import type { CourseFiles } from "./files.ts";
 import { OrderLog } from "./order-log.ts";
-import { type CourseRules, changeFor, checkStock, tradeReply } from "./stock-check.ts";
+import type { ServerDependencies } from "./server-dependencies.ts";
+import { changeFor, checkStock, tradeReply } from "./stock-check.ts";
 
 /** The maximum number of orders in one catch-up reply. The replica then asks for more. */
 const catchUpOrdersMax = 2_000;
@@ -42,17 +40,11 @@ const replicationTimeoutMs = 1_000;
 
 const describeWish = ({ side, quantity, name }: OrderRequest): string => `${side} ${quantity} of "${name}"`;
 
-export interface ReplicaDependencies {
-  readonly id: number;
-  readonly design: Design;
-  readonly rules: CourseRules;
-  readonly files: CourseFiles;
-  readonly codecs: Codecs;
+export interface ReplicaDependencies extends ServerDependencies {
   readonly frontEnd: Link;
   readonly catalogs: ReadonlyMap<number, Link>;
   /** The other order servers by id, the highest first. */
   readonly peers: ReadonlyMap<number, Link>;
-  readonly emit: Emit;
 }
 
 export class OrderReplica {
