@@ -57,7 +57,6 @@ class BatchBuilder implements ParsedBatch {
   readonly orders = new EncodedOrders();
   sells = false;
   hasAdjustments = false;
-  minRules = 1;
   readonly #eventLoopTurn = new TurnWorkBudget();
   readonly #pause: YieldToEventLoop;
   readonly #checkTicket: TicketChecker;
@@ -75,10 +74,9 @@ class BatchBuilder implements ParsedBatch {
       if ("status" in read) return read;
       const order = this.#checkTicket(read);
       if ("status" in order) return { ...order, message: `orders[${place}]: ${order.message}` };
-      const { sells, hasAdjustments, minRules } = orderTraits(order);
+      const { sells, hasAdjustments } = orderTraits(order);
       this.sells ||= sells;
       this.hasAdjustments ||= hasAdjustments;
-      this.minRules = Math.max(this.minRules, minRules);
       if (this.#eventLoopTurn.shouldYieldAfter(this.orders.add(order))) await this.#pause();
     }
     return undefined;

@@ -15,7 +15,7 @@ import {
 } from "../../../http/request/http-context.ts";
 import { readJsonBytes } from "../../../http/request/json-body.ts";
 import { countError } from "../../../http/request/metrics.ts";
-import { type Problem, rulesVersionProblem } from "../../../http/request/problem.ts";
+import type { Problem } from "../../../http/request/problem.ts";
 import { actorForCommands, type Call, getOutcomeCounts } from "../../../http/route.ts";
 import {
   type ChangeStatus,
@@ -57,9 +57,7 @@ export function placeBatch(call: Call): void {
       withAdmission(context, order),
     );
     if ("status" in batch) return rejectRequest(http, batch);
-    const refused =
-      ordersProblem(context, http, batch) ??
-      (batch.minRules > 1 ? rulesVersionProblem(context.replicas.rules, batch.minRules) : undefined);
+    const refused = ordersProblem(context, http, batch);
     if (refused !== undefined) return rejectRequest(http, refused);
     const { orders } = batch;
     const { startedMs } = http;

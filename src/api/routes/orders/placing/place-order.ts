@@ -1,7 +1,6 @@
 /** Decides whether the caller may place an order, alone or in a batch. */
 
 import type { OrderRequest } from "../../../../features/orders/order-request.ts";
-import { minRulesForAdjustments } from "../../../../market/tables/order-details.ts";
 import { allowOperators } from "../../../http/request/caller.ts";
 import type { HttpContext } from "../../../http/request/http-context.ts";
 import type { WriteCounterDefinition } from "../../../http/request/metrics.ts";
@@ -19,20 +18,14 @@ const sellOrdersForbiddenProblem = problem(
   'Orders of type "sell" need a key with the scopes "checkout" and "stock".',
 );
 
-/** What an order or batch does that needs a permission, or new rules. */
+/** What an order or batch does that needs a permission. */
 export interface OrderTraits {
   readonly sells: boolean;
   readonly hasAdjustments: boolean;
-  readonly minRules: number;
 }
 
-export function orderTraits(order: OrderRequest): OrderTraits {
-  const { side, adjustments } = order;
-  return {
-    sells: side === "sell",
-    hasAdjustments: adjustments !== undefined,
-    minRules: minRulesForAdjustments(order),
-  };
+export function orderTraits({ side, adjustments }: OrderRequest): OrderTraits {
+  return { sells: side === "sell", hasAdjustments: adjustments !== undefined };
 }
 
 /**
