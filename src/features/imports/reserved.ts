@@ -41,9 +41,8 @@ export class ImportReservations {
     if (sku !== undefined) this.skus.add(sku);
     const { product, uses = [] } = row.kind === "add-item" ? row.item : row;
     if (product) {
-      const items = this.joiningVariants.get(foldName(product.name)) ?? [];
+      const items = this.joiningVariants.getOrInsert(foldName(product.name), []);
       items.push(row.kind === "add-item" ? 0 : row.item.id);
-      this.joiningVariants.set(foldName(product.name), items);
     }
     for (const { item } of uses) if (item.kind === "id") this.newComponents.add(item.id);
     if (row.kind === "add-item") {

@@ -43,8 +43,7 @@ export class EarlierRows {
   #withProductTerms(change: ItemChange): ItemChange | Finding {
     const { product } = change.links;
     if (!product) return change;
-    const seen = this.#products.get(foldName(product.name)) ?? { variants: 0, terms: product.terms };
-    this.#products.set(foldName(product.name), seen);
+    const seen = this.#products.getOrInsert(foldName(product.name), { variants: 0, terms: product.terms });
     if (++seen.variants === requestLimits.variantsPerProduct + 1)
       return finding.invalidLink`The product ${{ item: product.name }} has more than ${requestLimits.variantsPerProduct} variants. Split it.`;
     const { terms } = seen;

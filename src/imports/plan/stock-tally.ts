@@ -56,9 +56,8 @@ export function createStockTally(context: PlanContext): StockTally {
     add(row, item) {
       const { line, unitOfMeasure: unit } = row;
       const counts = countsOf(row);
-      const tallied = items.get(item.id) ?? { line, item, counts, otherRows: [] };
-      if (items.has(item.id)) tallied.counts.push(...counts);
-      else items.set(item.id, tallied);
+      const tallied = items.getOrInsert(item.id, { line, item, counts: [], otherRows: [] });
+      tallied.counts.push(...counts);
       if (counts.length === 0 || row.locationsNotCarryingItem) tallied.otherRows.push(row);
       if (unit === undefined || !hasCount(row) || isSameName(unit, item.terms?.unit)) return;
       if (otherUnits.size < listedUnitsMax) otherUnits.add(unit);

@@ -117,9 +117,7 @@ export class RevenueSums {
 
   #cashAt(at: number): CashTotals {
     const quarter = Math.floor(at / quarterHourMs);
-    const cash = this.cash.get(quarter) ?? zeroCashTotals();
-    this.cash.set(quarter, cash);
-    return cash;
+    return this.cash.getOrInsertComputed(quarter, zeroCashTotals);
   }
 
   #sumsForQuarterOf({ at }: OrderForRevenue): QuarterHourSums {

@@ -82,9 +82,8 @@ export class TaxSums {
   add(period: number, { label, included }: TaxIdentity, more: TaxTotals): void {
     const name = { ...(label && { label }), included };
     const key = taxKey(name);
-    const tax = this.#taxes.get(key) ?? { name, periods: new Map<number, TaxTotals>() };
+    const tax = this.#taxes.getOrInsertComputed(key, () => ({ name, periods: new Map() }));
     tax.periods.set(period, addTaxTotals(tax.periods.get(period) ?? zeroTaxTotals, more));
-    this.#taxes.set(key, tax);
   }
 
   *entries(): Iterable<TaxEntry> {

@@ -75,8 +75,7 @@ export function admitReply(http: RequestAndResponse & { readonly metrics: Metric
   // A reply to a disconnected client is not counted: nothing is sent, and no event would ever release its bytes.
   if (bytes < least || isDisconnected(http)) return true;
   const { socket } = request;
-  const unread = unreadRepliesBySocket.get(socket) ?? new UnreadReplies(socket, replies);
-  unreadRepliesBySocket.set(socket, unread);
+  const unread = unreadRepliesBySocket.getOrInsertComputed(socket, () => new UnreadReplies(socket, replies));
   if (request.method === "GET") {
     if (replies.unreadBytes + bytes > httpLimits.unreadReplyBytes) return false;
     if (unread.bytes > 0 && unread.bytes + bytes > httpLimits.unreadConnectionBytes) return false;
