@@ -1,4 +1,5 @@
 /** The requests and replies of the published stock bazaar that was written with Flask. */
+
 import { describeValue } from "../http/request/problem.ts";
 import {
   consistencyOf,
@@ -8,6 +9,7 @@ import {
   findLeader,
   findOrder,
   lookUpItem,
+  type Order,
   placeOrder,
   singleOrderLine,
 } from "./dialect.ts";
@@ -22,13 +24,7 @@ function readOrderType(written: unknown): { readonly type: unknown; readonly ref
   return type === written ? { type } : { type, reference: written };
 }
 
-function originalTypeSpelling({
-  type,
-  reference,
-}: {
-  readonly type: string;
-  readonly reference?: string;
-}): string {
+function originalTypeSpelling({ type, reference }: Order): string {
   return reference?.toLowerCase() === type ? reference : type;
 }
 

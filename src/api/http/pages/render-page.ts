@@ -1,6 +1,7 @@
 /** Renders a page of orders or of changes as the JSON body of a reply. */
-import { DecodeError } from "../../../lib/bytes.ts";
+
 import type { Renderer } from "../../../market/changes/renderer.ts";
+import { tryDecode } from "../reads/decoding.ts";
 import { type ChangePage, renderChangePage } from "./render-change-page.ts";
 import { type OrderPage, renderOrderPage } from "./render-order-page.ts";
 
@@ -12,12 +13,7 @@ export type RenderedPage = Uint8Array<ArrayBuffer> | undefined;
 const encoder = new TextEncoder();
 
 export function renderPage(renderer: Renderer, page: ListPage): RenderedPage {
-  try {
-    return encoder.encode(
-      "limit" in page ? renderOrderPage(renderer, page) : renderChangePage(renderer, page),
-    );
-  } catch (error) {
-    if (error instanceof DecodeError) return undefined;
-    throw error;
-  }
+  return tryDecode(() =>
+    encoder.encode("limit" in page ? renderOrderPage(renderer, page) : renderChangePage(renderer, page)),
+  );
 }

@@ -52,8 +52,7 @@ export function freshnessAtHigherPosition(at: Position, atLeast: Position | unde
  * cache lease if it holds one, and otherwise from the leader. Passes undefined if neither gives a position in time.
  */
 export function withLinearizableFreshness(
-  { barriers, now }: ReadServices,
-  lease: HeldLease,
+  { barriers, lease, now }: ReadServices & { readonly lease: HeldLease },
   then: (freshness: Freshness | undefined) => void,
 ): void {
   const reached = (at: Position | undefined): void => then(at === undefined ? undefined : freshnessAt(at));

@@ -154,8 +154,8 @@ export class AccessLog {
   readonly #owner: AccessLogOwner;
   readonly #requests = new WeakMap<IncomingMessage, LoggedRequest>();
 
-  constructor(host: AccessLogOwner) {
-    this.#owner = host;
+  constructor(owner: AccessLogOwner) {
+    this.#owner = owner;
   }
 
   /**

@@ -70,7 +70,7 @@ const changeBeforeRestoreSchema = reply(
 );
 
 export const api = featureApi({
-  start: (context) => new ChangeReads(context, context.lease, context.pages),
+  start: (context) => new ChangeReads(context),
   routes: [
     withExport(listChangesRoute, { ...periodParameters, ...csvStyleParameters }, exportStockMovements),
     orderHistoryRoute,

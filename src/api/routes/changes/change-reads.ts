@@ -18,7 +18,6 @@ import { readItemRows, tryDecode } from "../../http/reads/decoding.ts";
 import {
   failRead,
   freshnessAt,
-  type ReadServices,
   uncachedHeaders,
   withLinearizableFreshness,
 } from "../../http/reads/read-services.ts";
@@ -34,11 +33,10 @@ import { changeFeedLimits } from "../../http/request/limits.ts";
 import { feedPositionLost, itemNotFound, problem, tooManyListRequests } from "../../http/request/problem.ts";
 import { isDisconnected } from "../../http/request/unread-replies.ts";
 import type { Call } from "../../http/route.ts";
-import type { ListRenderer } from "../../http/route-context.ts";
+import type { RouteContext } from "../../http/route-context.ts";
 import { oneOfWords, text } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter, queryInteger } from "../../http/schemas/url.ts";
-import type { HeldLease } from "../../http/services/read-positions.ts";
 import type { ListQuery, ReadResult } from "../../http/services/replica-client.ts";
 
 export const changeFilters = {
@@ -82,9 +80,7 @@ interface PendingChangesRead {
 }
 
 export class ChangeReads {
-  readonly #services: ReadServices;
-  readonly #lease: HeldLease;
-  readonly #pageRenderer: ListRenderer;
+  readonly #services: RouteContext;
   #activeReadCount = 0;
   #requestedPageCount = 0;
   /** The reads that wait for their turn to request a page, oldest first. */
@@ -92,10 +88,8 @@ export class ChangeReads {
   #isStopping = false;
   #isDraining = false;
 
-  constructor(services: ReadServices, lease: HeldLease, pages: ListRenderer) {
+  constructor(services: RouteContext) {
     this.#services = services;
-    this.#lease = lease;
-    this.#pageRenderer = pages;
   }
 
   /** Ends the long polls for a shutdown: each soon gets an empty page. */
@@ -143,7 +137,7 @@ export class ChangeReads {
 
   /** Starts the read at a position that includes every change that was acknowledged before the request arrived. */
   #startRead(read: PendingChangesRead): void {
-    withLinearizableFreshness(this.#services, this.#lease, (freshness) => {
+    withLinearizableFreshness(this.#services, (freshness) => {
       if (freshness === undefined) failRead(read.http);
       else this.#requestPage(read, freshness);
     });
@@ -257,7 +251,7 @@ export class ChangeReads {
     const { http, query, stockDependsOn } = read;
     const cursor = query.before === undefined ? "after" : "before";
     const isAtEnd = cursor === "after" ? next >= found.position : next === 0;
-    void this.#pageRenderer.render({ rows: found.rows, next, stockDependsOn }).then(async (page) => {
+    void this.#services.pages.render({ rows: found.rows, next, stockDependsOn }).then(async (page) => {
       if (page === undefined) return failRead(http);
       if (!isAtEnd && cursorOfEmptyPage(page) !== undefined && !isDisconnected(http))
         return this.#requestPage({ ...read, query: { ...query, [cursor]: next } }, freshness);

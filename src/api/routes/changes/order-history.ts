@@ -10,9 +10,9 @@ import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { type RenderedChange, renderChanges } from "../../http/pages/render-change-page.ts";
 import { tryDecode } from "../../http/reads/decoding.ts";
-import { failReadWith, uncachedHeaders, withLinearizableFreshness } from "../../http/reads/read-services.ts";
+import { failRead, uncachedHeaders, withLinearizableFreshness } from "../../http/reads/read-services.ts";
 import { addPositionHeader, respondData, respondProblem } from "../../http/request/http-context.ts";
-import { orderNotFound, problem } from "../../http/request/problem.ts";
+import { orderNotFound } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 
 /** The kinds of change that the history shows. Side effects, such as an ended hold or a waiting-list offer, are left out. */
@@ -24,11 +24,6 @@ const historyKinds: ReadonlySet<string> = new Set([
   ...eventChanges.map(({ name }) => name),
 ]);
 
-const historyUnavailableProblem = problem(
-  "unavailable",
-  "No replica could answer in time. Try again shortly.",
-);
-
 export function readOrderHistory({ context, http, parameter: order }: Call<OrderNumber>): void {
   const shown: string[] = [];
   const readPage = (freshness: Freshness, after: number, deadlineMs: number): void => {
@@ -36,7 +31,7 @@ export function readOrderHistory({ context, http, parameter: order }: Call<Order
     const query = { kind: "changes", order, after, limit: requestLimits.pageMax, withinMs } as const;
     context.replicas.askList(query, freshness, deadlineMs, (found) => {
       const page = found.kind === "rows" ? renderHistoryPage(context.renderer, order, found.rows) : undefined;
-      if (found.kind === "failed" || page === undefined) return failReadWith(http, historyUnavailableProblem);
+      if (found.kind === "failed" || page === undefined) return failRead(http);
       shown.push(...page);
       const { next, position } = found;
       if (next !== undefined && next < position) return readPage(freshness, next, deadlineMs);
@@ -46,9 +41,9 @@ export function readOrderHistory({ context, http, parameter: order }: Call<Order
         : respondData(http, `[${shown.join()}]`, headers);
     });
   };
-  return withLinearizableFreshness(context, context.lease, (freshness) =>
+  return withLinearizableFreshness(context, (freshness) =>
     freshness === undefined
-      ? failReadWith(http, historyUnavailableProblem)
+      ? failRead(http)
       : readPage(freshness, 0, context.now() + requestTimeouts.readDeadlineMs),
   );
 }

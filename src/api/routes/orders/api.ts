@@ -44,7 +44,7 @@ const sellOrderDocsNote =
   "An order's `type` can be `sell`, which means that the customer sells units to you, and your stock grows. If the market runs with `--guard-sells`, your key needs the scope `stock` as well as `checkout` for such an order.";
 
 function startOrderBackgroundWork(context: RouteContext) {
-  const lists = new OrderLists(context, context.lease, context.pages);
+  const lists = new OrderLists(context);
   const reportFailures = createFailedOrderReporter(
     getWriteOutcomeCounts(context.metrics, orderCounter),
     context.emit,

@@ -143,14 +143,9 @@ function limitToLocation(order: PackingOrder, location: string): readonly Packin
 /** A page ends early once it has this many parts, because it is serialized without yielding to other requests. */
 const partsPerPage = 50_000;
 
-async function listOrdersToShip({
-  context,
-  http,
-  query,
-}: Call<
-  undefined,
-  { readonly limit?: number; readonly after?: number; readonly location?: string }
->): Promise<void> {
+type PackingFilter = { readonly limit?: number; readonly after?: number; readonly location?: string };
+
+async function listOrdersToShip({ context, http, query }: Call<undefined, PackingFilter>): Promise<void> {
   const { limit: given, location: named, ...conditions } = query;
   let wanted = given ?? requestLimits.pageDefault;
   const reads = await TableReads.open(context, http);

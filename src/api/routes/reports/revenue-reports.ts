@@ -80,7 +80,7 @@ function askForReport(
   bounds: PeriodBounds,
   answer: (report?: RevenueReport) => void,
 ): void {
-  withLinearizableFreshness(context, context.lease, (freshness) => {
+  withLinearizableFreshness(context, (freshness) => {
     if (freshness === undefined) return answer();
     const withinMs = requestTimeouts.readDeadlineMs;
     const asked = {

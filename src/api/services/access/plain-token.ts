@@ -3,10 +3,9 @@
  * which took half of a front-end's time during a load peak, where every buyer brings a new token. The fast path never
  * refuses a token: whatever it cannot accept is passed on to `jose`.
  */
-import { type Hmac, isSameSignature } from "../../../lib/hmac.ts";
-import { isFields } from "../../http/schemas/reader.ts";
 
-type Fields = Readonly<Record<string, unknown>>;
+import { type Hmac, isSameSignature } from "../../../lib/hmac.ts";
+import { type Fields, isFields } from "../../http/schemas/reader.ts";
 
 const decoder = new TextDecoder("utf-8", { fatal: true });
 

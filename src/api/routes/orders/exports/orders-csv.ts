@@ -52,14 +52,8 @@ export interface OptionalColumns {
   readonly hasUnpaid?: boolean;
 }
 
-export function csvHeader({
-  hasSkus = false,
-  hasReturns = false,
-  hasLocations = false,
-  hasRevenue = false,
-  hasUnpaid = false,
-  decimal,
-}: OptionalColumns & CsvStyle = {}): string {
+export function csvHeader(options: OptionalColumns & CsvStyle = {}): string {
+  const { hasSkus, hasReturns, hasLocations, hasRevenue, hasUnpaid, decimal } = options;
   return csvLineFormatter(0, { decimal })([
     ...orderCsvColumns,
     ...(hasSkus ? ["sku"] : []),

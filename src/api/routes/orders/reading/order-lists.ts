@@ -21,7 +21,6 @@ import {
   failRead,
   freshnessAt,
   freshnessAtHigherPosition,
-  type ReadServices,
   uncachedHeaders,
   whenPositionReached,
 } from "../../../http/reads/read-services.ts";
@@ -37,10 +36,9 @@ import { otherCustomerProblem } from "../../../http/request/own-customer.ts";
 import { orderLost } from "../../../http/request/problem.ts";
 import { isDisconnected } from "../../../http/request/unread-replies.ts";
 import type { Call } from "../../../http/route.ts";
-import type { ListRenderer } from "../../../http/route-context.ts";
+import type { RouteContext } from "../../../http/route-context.ts";
 import type { ValuesOf } from "../../../http/schemas/reader.ts";
 import { freshnessParameters, limit } from "../../../http/schemas/url.ts";
-import type { HeldLease } from "../../../http/services/read-positions.ts";
 import type { ListQuery, ReadResult } from "../../../http/services/replica-client.ts";
 import { orderConditions, orderConditionsProblem, toOrderSelection } from "./order-conditions.ts";
 
@@ -62,15 +60,11 @@ interface PendingOrdersRead {
 type RowsResult = Extract<ReadResult, { kind: "rows" }>;
 
 export class OrderLists {
-  readonly #services: ReadServices;
-  readonly #lease: HeldLease;
+  readonly #services: RouteContext;
   readonly #limiter: ConcurrencyLimiter;
-  readonly #pageRenderer: ListRenderer;
 
-  constructor(services: ReadServices, lease: HeldLease, pages: ListRenderer) {
+  constructor(services: RouteContext) {
     this.#services = services;
-    this.#lease = lease;
-    this.#pageRenderer = pages;
     this.#limiter = new ConcurrencyLimiter(listLimits, services.changeMonitor);
   }
 
@@ -104,7 +98,7 @@ export class OrderLists {
       ...(buyer !== undefined && { customer: buyer }),
       limit,
     } as const;
-    return whenPositionReached(this.#services, this.#lease, http, consistency, () =>
+    return whenPositionReached(this.#services, this.#services.lease, http, consistency, () =>
       this.#limiter.run(http, () =>
         this.#startRead({ http, filter, consistency, deadlineMs: readDeadlineMs(http) }),
       ),
@@ -118,9 +112,9 @@ export class OrderLists {
     const ask = (at: Position): void => {
       const freshness = freshnessAtHigherPosition(at, atLeast);
       const answer = (found: ReadResult): void => this.#handlePage(list, freshness, found);
-      this.#requestPage(list, freshness, this.#lease.whileHeld(answer, leaseLost));
+      this.#requestPage(list, freshness, this.#services.lease.whileHeld(answer, leaseLost));
     };
-    return this.#lease.whenCurrent(this.#services.now(), ask, leaseLost);
+    return this.#services.lease.whenCurrent(this.#services.now(), ask, leaseLost);
   }
 
   #readAfterBarrier(list: PendingOrdersRead): void {
@@ -154,7 +148,7 @@ export class OrderLists {
 
   #sendPage(list: PendingOrdersRead, freshness: Freshness, found: RowsResult): void {
     const { http, consistency, filter } = list;
-    void this.#pageRenderer
+    void this.#services.pages
       .render({ ...found, limit: filter.limit, owner: http.caller.actor?.buyer })
       .then((page) => {
         if (page === undefined) return failRead(http, consistency);

@@ -24,17 +24,9 @@ const returnBody = convert(
   (body) => {
     const returned = checkMovement(body) ?? readReturn(body.lines, body);
     const { note, movement, paidElsewhere } = body;
-    return returned instanceof Invalid
-      ? returned
-      : {
-          returned: {
-            ...returned,
-            ...(paidElsewhere !== undefined && { paidElsewhere }),
-            ...preconditionOf(body),
-          },
-          note,
-          movement,
-        };
+    if (returned instanceof Invalid) return returned;
+    const mark = paidElsewhere !== undefined && { paidElsewhere };
+    return { returned: { ...returned, ...mark, ...preconditionOf(body) }, note, movement };
   },
 );
 

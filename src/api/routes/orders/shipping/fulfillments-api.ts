@@ -30,16 +30,16 @@ const pickListTimedOut = problem(
   "No replica could read the order's pick list in time. This request has changed nothing; send it again.",
 );
 
+const ignoredText = optionalOrNull(
+  describe("Ignored. It is accepted so that you can send back the `parts` of `GET /to-ship`.", anyText),
+);
+
 const pickedPart = convert(
   object("a picked part", {
     line: lineUnitsFields.line,
     id: describe("The item's id.", integerIn(1, requestLimits.itemsMax)),
-    name: optionalOrNull(
-      describe("Ignored. It is accepted so that you can send back the `parts` of `GET /to-ship`.", anyText),
-    ),
-    sku: optionalOrNull(
-      describe("Ignored. It is accepted so that you can send back the `parts` of `GET /to-ship`.", anyText),
-    ),
+    name: ignoredText,
+    sku: ignoredText,
     quantity: integerIn(1, requestLimits.stockMax),
     location: text,
   }),
