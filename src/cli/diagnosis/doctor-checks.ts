@@ -107,7 +107,7 @@ const checkRedundancy: Check = ({ cluster }) => {
   if (cluster.standalone) {
     const meaning =
       "It has one copy of its data, and no failover. docs/operate/one-process.md shows how to add replicas.";
-    return [{ severity: "notice", title: "The market is standalone", meaning }];
+    return { severity: "notice", title: "The market is standalone", meaning };
   }
   const more = usesEmbeddedLog(cluster)
     ? `add replicas with ${quoteCommand("member", "add")}, up to an odd number`
@@ -122,80 +122,70 @@ const checkRedundancy: Check = ({ cluster }) => {
       : isAnyMissing
         ? `Restart the missing replicas, or ${more}.`
         : `A${more.slice(1)}.`;
-  return [
-    {
-      severity: "warning",
-      title: "The market cannot survive the failure of an order replica",
-      meaning: "If one more order replica fails, the market stops taking orders.",
-      remedy: { advice },
-    },
-  ];
+  return {
+    severity: "warning",
+    title: "The market cannot survive the failure of an order replica",
+    meaning: "If one more order replica fails, the market stops taking orders.",
+    remedy: { advice },
+  };
 };
 
 const checkRulesVersion: Check = ({ cluster }) => {
   const note = pendingUpgradeNote(cluster).trim();
   return note === ""
     ? []
-    : [{ severity: "notice", title: "An upgrade is not complete", meaning: `For now ${note}.` }];
+    : { severity: "notice", title: "An upgrade is not complete", meaning: `For now ${note}.` };
 };
 
 const checkOpenAccess: Check = ({ cluster }) => {
   const { kinds, warnsOfOpenMarket } = accessStatus(cluster);
   // Avoid a duplicate: front-ends already warn when they detect that an open market is publicly reachable.
   if (!kinds.includes("open") || warnsOfOpenMarket) return [];
-  return [
-    {
-      topic: "access",
-      severity: "warning",
-      title: "The market is open",
-      meaning: "Anybody who reaches it can order without paying.",
-      remedy: { advice: `Run ${quoteCommand("access", "shop")} (docs/build/access.md).` },
-    },
-  ];
+  return {
+    topic: "access",
+    severity: "warning",
+    title: "The market is open",
+    meaning: "Anybody who reaches it can order without paying.",
+    remedy: { advice: `Run ${quoteCommand("access", "shop")} (docs/build/access.md).` },
+  };
 };
 
 const checkCheckoutKey: Check = ({ cluster, keys }) => {
   if (typeof keys === "string" || accessStatus(cluster).kinds.every((kind) => kind === "open")) return [];
   if (keys.some(({ status, scopes }) => status !== "revoked" && scopes.includes("checkout"))) return [];
-  return [
-    {
-      topic: "access",
-      severity: "warning",
-      title: "No key has the scope checkout",
-      meaning: "Your shop can place orders only with a token that has every permission.",
-      remedy: { advice: `Give it a key: ${quoteCommand("key", "add web --scope checkout")}.` },
-    },
-  ];
+  return {
+    topic: "access",
+    severity: "warning",
+    title: "No key has the scope checkout",
+    meaning: "Your shop can place orders only with a token that has every permission.",
+    remedy: { advice: `Give it a key: ${quoteCommand("key", "add web --scope checkout")}.` },
+  };
 };
 
 const checkPublicSalesFigures: Check = ({ access }) => {
   if (typeof access === "string" || access.kind === "open" || access.hideSalesFigures) return [];
-  return [
-    {
-      topic: "access",
-      severity: "notice",
-      title: `${access.kind === "shop" ? "Strangers" : "Buyers"} can see your sales figures`,
-      meaning: "Your revenue can be calculated from prices and units sold.",
-      remedy: {
-        advice: `To hide them, run ${quoteCommand("access", "--sales-figures hidden")} (docs/build/access.md).`,
-      },
+  return {
+    topic: "access",
+    severity: "notice",
+    title: `${access.kind === "shop" ? "Strangers" : "Buyers"} can see your sales figures`,
+    meaning: "Your revenue can be calculated from prices and units sold.",
+    remedy: {
+      advice: `To hide them, run ${quoteCommand("access", "--sales-figures hidden")} (docs/build/access.md).`,
     },
-  ];
+  };
 };
 
 const checkVisibleRetiredItems: Check = ({ access, retiredItems }) => {
   if (typeof access === "string" || access.kind === "open" || typeof retiredItems === "string") return [];
   const visible = retiredItems.find(({ hidden }) => !hidden);
   if (visible === undefined) return [];
-  return [
-    {
-      topic: "access",
-      severity: "notice",
-      title: `${access.kind === "shop" ? "Strangers" : "Buyers"} can see retired items`,
-      meaning: `One of them is ${JSON.stringify(visible.name)}.`,
-      remedy: { advice: 'Give unreleased items `"hidden": true` (docs/build/access.md).' },
-    },
-  ];
+  return {
+    topic: "access",
+    severity: "notice",
+    title: `${access.kind === "shop" ? "Strangers" : "Buyers"} can see retired items`,
+    meaning: `One of them is ${JSON.stringify(visible.name)}.`,
+    remedy: { advice: 'Give unreleased items `"hidden": true` (docs/build/access.md).' },
+  };
 };
 
 /**
@@ -259,45 +249,39 @@ const checkArchiveEnabled: Check = ({ cluster, isStaging }) => {
 const checkArchiveShared: Check = ({ cluster }) => {
   const locations = new Set(cluster.processes.flatMap(({ archive }) => archive?.location ?? []));
   if (locations.size < 2 || usesEmbeddedLog(cluster)) return [];
-  return [
-    {
-      topic: "archive",
-      severity: "notice",
-      title: "The hosts write different archives",
-      meaning: `They are ${[...locations].join(" and ")}. If all hosts are lost, --auto-restore may find one that does not reach the log.`,
-      remedy: { advice: "Give every host the same --archive." },
-    },
-  ];
+  return {
+    topic: "archive",
+    severity: "notice",
+    title: "The hosts write different archives",
+    meaning: `They are ${[...locations].join(" and ")}. If all hosts are lost, --auto-restore may find one that does not reach the log.`,
+    remedy: { advice: "Give every host the same --archive." },
+  };
 };
 
 const checkArchiveDisk: Check = ({ isArchiveBesideData }) => {
   if (!isArchiveBesideData) return [];
-  return [
-    {
-      topic: "archive",
-      severity: "notice",
-      title: "The archive shares a disk with the data",
-      meaning: "The archive can undo a mistake, but a failure of that disk would destroy both.",
-      remedy: {
-        advice:
-          "Set `archive` to a directory on another disk, or to s3://BUCKET/PATH (docs/operate/backups.md).",
-      },
+  return {
+    topic: "archive",
+    severity: "notice",
+    title: "The archive shares a disk with the data",
+    meaning: "The archive can undo a mistake, but a failure of that disk would destroy both.",
+    remedy: {
+      advice:
+        "Set `archive` to a directory on another disk, or to s3://BUCKET/PATH (docs/operate/backups.md).",
     },
-  ];
+  };
 };
 
 /** A notice, because orders do not wait for the archive, and scripts rely on `doctor`'s exit code. */
 const checkArchiveSpace: Check = ({ archiveDisk: disk, isArchiveBesideData }) => {
   if (typeof disk !== "object" || isArchiveBesideData || !isDiskSpaceLow(disk)) return [];
-  return [
-    {
-      topic: "archive",
-      severity: "notice",
-      title: "The archive's disk is running out of space",
-      meaning: `It has ${formatByteSize(disk.freeBytes)} free${lowInodesText(disk)}. Once it is full, new orders are not archived.`,
-      remedy: { advice: "Give it more space, or lower --archive-keep." },
-    },
-  ];
+  return {
+    topic: "archive",
+    severity: "notice",
+    title: "The archive's disk is running out of space",
+    meaning: `It has ${formatByteSize(disk.freeBytes)} free${lowInodesText(disk)}. Once it is full, new orders are not archived.`,
+    remedy: { advice: "Give it more space, or lower --archive-keep." },
+  };
 };
 
 const checkNextStart: Check = ({ nextStart }) => (nextStart ? nextStartProblems(nextStart) : []);
@@ -315,29 +299,25 @@ const checkDiskSpace: Check = ({ cluster: { disks = [] } }) =>
 
 const checkFileSystem: Check = ({ fileSystemProblem }) => {
   if (fileSystemProblem === undefined) return [];
-  return [
-    {
-      topic: "disks",
-      severity: "warning",
-      title: "The file system of this host's data directory is unsuitable",
-      meaning: `The reason: ${fileSystemProblem}.`,
-      remedy: { advice: "Stop this host, and move the directory to a local ext4 or XFS." },
-    },
-  ];
+  return {
+    topic: "disks",
+    severity: "warning",
+    title: "The file system of this host's data directory is unsuitable",
+    meaning: `The reason: ${fileSystemProblem}.`,
+    remedy: { advice: "Stop this host, and move the directory to a local ext4 or XFS." },
+  };
 };
 
 /** A notice, because the operator may keep the copies on purpose, and scripts rely on `doctor`'s exit code. */
 const checkSetAsideData: Check = ({ setAside = [] }) => {
   if (setAside.length === 0) return [];
-  return [
-    {
-      topic: "disks",
-      severity: "notice",
-      title: "Healing or a recovery has left old copies of the data on this host",
-      meaning: "They take space, and still have the customers who were erased since.",
-      remedy: { advice: removalAdvice(setAside) },
-    },
-  ];
+  return {
+    topic: "disks",
+    severity: "notice",
+    title: "Healing or a recovery has left old copies of the data on this host",
+    meaning: "They take space, and still have the customers who were erased since.",
+    remedy: { advice: removalAdvice(setAside) },
+  };
 };
 
 function hasSlowWrites({ counts }: DurationCounts): boolean {
@@ -396,32 +376,28 @@ const checkWebhooks: Check = (facts) =>
 
 const checks: readonly Check[] = [
   ({ cluster }) => findProblems(cluster),
-  ...[
-    checkRedundancy,
-    ...engineChecks,
-    checkRulesVersion,
-    checkNextStart,
-    checkOpenAccess,
-    checkCheckoutKey,
-    checkEncryption,
-    checkCertificateExpiry,
-    checkDiskSpace,
-    checkFileSystem,
-    checkSetAsideData,
-  ],
-  ...[
-    checkLogWriteLatency,
-    checkArchiveEnabled,
-    checkArchiveShared,
-    checkArchiveDisk,
-    checkArchiveSpace,
-    checkOpenFilesLimit,
-    checkLimitCountCapacity,
-    checkWebhooks,
-    checkPublicSalesFigures,
-    checkVisibleRetiredItems,
-    checkSaleSettings,
-  ],
+  checkRedundancy,
+  ...engineChecks,
+  checkRulesVersion,
+  checkNextStart,
+  checkOpenAccess,
+  checkCheckoutKey,
+  checkEncryption,
+  checkCertificateExpiry,
+  checkDiskSpace,
+  checkFileSystem,
+  checkSetAsideData,
+  checkLogWriteLatency,
+  checkArchiveEnabled,
+  checkArchiveShared,
+  checkArchiveDisk,
+  checkArchiveSpace,
+  checkOpenFilesLimit,
+  checkLimitCountCapacity,
+  checkWebhooks,
+  checkPublicSalesFigures,
+  checkVisibleRetiredItems,
+  checkSaleSettings,
 ];
 
 function problemToFinding({

@@ -15,7 +15,7 @@ export interface EngineFacts {
   readonly isEnginePasswordUnused?: boolean | undefined;
 }
 
-export type CheckOf<Facts> = (facts: Facts) => readonly Problem[];
+export type CheckOf<Facts> = (facts: Facts) => Problem | readonly Problem[];
 type Check = CheckOf<EngineFacts>;
 
 const etcdSteps = "docs/operate/several-machines.md#replace-an-etcd-member";
@@ -149,49 +149,39 @@ const checkEngineLogin: Check = ({ cluster, engineServers, isEnginePasswordUnuse
 /** A notice, like a standalone market, because the operator has chosen it. */
 const checkEngineReplication: Check = ({ cluster }) => {
   if (!cluster.isEngineUnreplicated) return [];
-  return [
-    {
-      topic: "engine",
-      severity: "notice",
-      title: "PostgreSQL has no standby (replication=none)",
-      meaning:
-        "Orders stop while it is down. If it loses data, the market must be restored, and the newest orders survive only on the hosts' disks.",
-      remedy: {
-        advice: "Add a synchronous standby, and remove the option (docs/reference/configuration.md).",
-      },
-    },
-  ];
+  return engineFinding(
+    "notice",
+    "PostgreSQL has no standby (replication=none)",
+    "Orders stop while it is down. If it loses data, the market must be restored, and the newest orders survive only on the hosts' disks.",
+    "Add a synchronous standby, and remove the option (docs/reference/configuration.md).",
+  );
 };
 
 /** A notice, because the network may be private, and scripts rely on `doctor`'s exit code. */
 const checkEngineEncryption: Check = ({ cluster: { engineTransport } }) => {
   if (engineTransport === undefined || engineTransport === "verified") return [];
   const isPlain = engineTransport === "plain";
-  return [
-    {
-      topic: "tls",
-      severity: "notice",
-      title: `This host reaches PostgreSQL ${isPlain ? "without TLS" : "with TLS, but accepts any certificate"}`,
-      meaning: isPlain ? "Orders can be read in transit." : "Another machine could pose as the server.",
-      remedy: {
-        advice: `Unless the network is private, ${isPlain ? "enable TLS on the server, and " : ""}write sslmode=verify-full in the address (docs/reference/configuration.md).`,
-      },
+  return {
+    topic: "tls",
+    severity: "notice",
+    title: `This host reaches PostgreSQL ${isPlain ? "without TLS" : "with TLS, but accepts any certificate"}`,
+    meaning: isPlain ? "Orders can be read in transit." : "Another machine could pose as the server.",
+    remedy: {
+      advice: `Unless the network is private, ${isPlain ? "enable TLS on the server, and " : ""}write sslmode=verify-full in the address (docs/reference/configuration.md).`,
     },
-  ];
+  };
 };
 
 /** A notice, because scripts rely on `doctor`'s exit code. */
 const checkEngineAuthority: Check = ({ cluster }) => {
   if (!cluster.isAuthorityIgnored) return [];
-  return [
-    {
-      topic: "tls",
-      severity: "notice",
-      title: "This host ignores PGSSLROOTCERT",
-      meaning: "It may accept a server that psql refuses.",
-      remedy: { advice: "Add sslrootcert=FILE to the address (docs/reference/configuration.md)." },
-    },
-  ];
+  return {
+    topic: "tls",
+    severity: "notice",
+    title: "This host ignores PGSSLROOTCERT",
+    meaning: "It may accept a server that psql refuses.",
+    remedy: { advice: "Add sslrootcert=FILE to the address (docs/reference/configuration.md)." },
+  };
 };
 
 export const engineChecks: readonly Check[] = [

@@ -30,6 +30,6 @@ export async function announceOffice(url: string, data: string, output: UpOutput
     output.announce("key", `key         ${text}`, {});
   } catch (error) {
     const reason = error instanceof Error ? error.message : error;
-    output.say("warn", "warning", `There is no key to show (${reason}). Make one with ${command}.`);
+    output.warn(`There is no key to show (${reason}). Make one with ${command}.`);
   }
 }

@@ -32,15 +32,11 @@ const failoverReplicasMin = 3;
 export function announceToken(system: RunningSystem, output: UpOutput): void {
   const { tokenFile, earlierTokenHash } = system.cluster;
   if (earlierTokenHash !== undefined)
-    output.say(
-      "info",
-      "notice",
+    output.notice(
       "BAZAAR_TOKEN is not set, so the market stays protected by the token of an earlier start. To remove that protection, start with --no-token.",
     );
   else if (tokenFile !== undefined) {
-    output.say(
-      "info",
-      "notice",
+    output.notice(
       `Other machines can reach this market, so whoever changes items, or cancels or lists orders, needs the token in ${tokenFile} (or set BAZAAR_TOKEN).`,
     );
   }
@@ -139,11 +135,7 @@ async function waitForLeader({ supervisor }: RunningSystem, output: UpOutput): P
     (cluster) => cluster.leader !== null,
   );
   if (leader === null)
-    output.say(
-      "warn",
-      "warning",
-      "There is no leader yet; orders are refused until there is one. See `status`.",
-    );
+    output.warn("There is no leader yet; orders are refused until there is one. See `status`.");
 }
 
 /**
@@ -166,7 +158,7 @@ async function announceAccess(
     : describeAccess(kind, cluster, market, guardsSells);
   output.announce("access", `access      ${message}`, { message, access: kind });
   const warning = unprotectedSellsWarning(market, guardsSells, cluster.token !== undefined);
-  if (kind === "open" && warning !== undefined) output.say("warn", "warning", warning);
+  if (kind === "open" && warning !== undefined) output.warn(warning);
 }
 
 /** Prints the address of the console, whose process starts at the first visit. */
@@ -180,11 +172,7 @@ export async function announceConsole(
   if (flags.console === 0) return;
   // The console's address contains a token, which must not get into collected logs.
   if (output.isJson)
-    return output.say(
-      "info",
-      "notice",
-      `--print json opens no console; run ${quoteCommand("console")} for one.`,
-    );
+    return output.notice(`--print json opens no console; run ${quoteCommand("console")} for one.`);
   try {
     const { openConsole } = await import("./open-console.ts");
     const steps = layout.orders.length >= failoverReplicasMin ? "buy, kill the leader," : "buy something,";
@@ -196,11 +184,7 @@ export async function announceConsole(
     );
   } catch (error) {
     // Only warn, because the market can run without the console.
-    output.say(
-      "warn",
-      "warning",
-      `The console could not be started: ${error instanceof Error ? error.message : error}`,
-    );
+    output.warn(`The console could not be started: ${error instanceof Error ? error.message : error}`);
   }
 }
 
@@ -216,9 +200,7 @@ export async function announceReady(
     supervisor.processes.flatMap(({ plan, life }) => (matches(life) ? plan.name : [])).join(", ");
   const slow = setTimeout(() => {
     const waiting = namesOf((state) => state !== "ready") || "the replicas to elect a leader";
-    output.say(
-      "warn",
-      "warning",
+    output.warn(
       `Still waiting for ${waiting}; see \`status\`, and their logs in the folder logs/ of the data directory.`,
     );
   }, slowStartMs);
@@ -271,11 +253,11 @@ export async function warmUpAndReport(
     isStopping,
     format: (replica, identity) => formatReplica(replica, identity, runSettings.segmentBytes),
   }).then(
-    (orders) => output.say("info", "notice", `warmed up with ${orders} scratch orders`),
+    (orders) => output.notice(`warmed up with ${orders} scratch orders`),
     (error: unknown) => {
       if (isStopping()) return;
       const reason = error instanceof Error ? error.message : error;
-      output.say("warn", "warning", `The warm-up ended early (${reason}). The market keeps running.`);
+      output.warn(`The warm-up ended early (${reason}). The market keeps running.`);
     },
   );
 }

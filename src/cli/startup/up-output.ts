@@ -93,6 +93,14 @@ export class UpOutput implements HostOutput {
     else process.stderr.write(`${message}\n`);
   }
 
+  warn(message: string): void {
+    this.say("warn", "warning", message);
+  }
+
+  notice(message: string): void {
+    this.say("info", "notice", message);
+  }
+
   /** Prints an event from any host. In JSON mode each host prints only its own events, so that a log collector gets no duplicates. */
   event(timelineEvent: TimelineEvent, isOwn: boolean): void {
     const { at, process: name, event } = timelineEvent;

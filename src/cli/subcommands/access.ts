@@ -17,12 +17,13 @@ const accessDescriptions: Readonly<Record<AccessKind, string>> = {
   private: "strangers may do nothing",
 };
 
-const limitFlags = {
-  requestsPerBuyer: "requests-per-buyer",
-  requestsPerAddress: "requests-per-address",
-  unitsPerBuyer: "units-per-buyer",
-  secondsPerItem: "seconds-per-item",
-} as const;
+/** Each limit's field in the API, and its flag. */
+const limits = [
+  ["requestsPerBuyer", "requests-per-buyer"],
+  ["requestsPerAddress", "requests-per-address"],
+  ["unitsPerBuyer", "units-per-buyer"],
+  ["secondsPerItem", "seconds-per-item"],
+] as const;
 
 export async function run(
   flags: FlagValues<typeof accessSubcommands.access.flags>,
@@ -32,10 +33,6 @@ export async function run(
     throw usageFailure(
       `The kind of access must be one of ${accessKinds.join(", ")}, not ${JSON.stringify(kind)}.`,
     );
-  const limits = Object.entries(limitFlags) as [
-    keyof typeof limitFlags,
-    (typeof limitFlags)[keyof typeof limitFlags],
-  ][];
   const figures = flags["sales-figures"];
   const body = {
     kind,

@@ -126,12 +126,9 @@ async function performSaleAction(
   // Reject "", "." and "..": no sale has such a name, and in a URL it would address another path.
   if (name === undefined || /^\.{0,2}$/.test(name)) throw usageFailure(usage);
   const path = `-/sales/${encodeURIComponent(name)}`;
-  if (action === "show") {
-    const sale = await requestJsonAsOperator<Sale>(data, { method: "GET", path });
-    return [sale, formatSale(sale)];
-  }
-  if (action === "pace") {
-    const sale = await requestJsonAsOperator<Sale>(data, { method: "PATCH", path, body: { pacing } });
+  if (action === "show" || action === "pace") {
+    const request = action === "show" ? { method: "GET", path } : { method: "PATCH", path, body: { pacing } };
+    const sale = await requestJsonAsOperator<Sale>(data, request);
     return [sale, formatSale(sale)];
   }
   if (action !== "pause" && action !== "resume" && action !== "end") throw usageFailure(usage);

@@ -90,7 +90,7 @@ export async function run(
     await output.close();
     throw error;
   };
-  const warn = (line: string): void => output.say("warn", "warning", line);
+  const warn = (line: string): void => output.warn(line);
   const flags = { ...stated, data: await findCurrentData("up", stated, warn).catch(failStart) };
   const { engine } = flags.join ?? flags.log;
   const directory = resolve(flags.data);
@@ -186,7 +186,7 @@ async function buildSystemOptions(
       if (cluster !== undefined) requireAccessToJoin(flags, directory, cluster.file.market);
       up.isNew = cluster === undefined;
       if (!up.isNew) updateStandaloneMarker(directory, flags.standalone);
-      const warn = (line: string): void => output.say("warn", "warning", line);
+      const warn = (line: string): void => output.warn(line);
       const target = { log: { engine, url: engineUrl }, host: identity, orders };
       up.isReadingArchive = true;
       await decideStart(startContextOf(flags, name), cluster, warn, target);
@@ -244,7 +244,7 @@ async function createHostSetup(
   const { HostSetup } = await import("../../processes/supervisor/hosts/host-setup.ts");
   const name = flags["create-on"];
   const onWait = (): void =>
-    output.say("info", "notice", `There is no market on the engine yet: waiting until ${name} creates it.`);
+    output.notice(`There is no market on the engine yet: waiting until ${name} creates it.`);
   return new HostSetup({
     url,
     joins: flags.join !== undefined,
@@ -271,15 +271,14 @@ async function stopIfDatabaseLost(up: UpContext, printedFailure?: string): Promi
 
 /** Stops the market on a signal, when standard output is closed, or when the parent shell exits. */
 function handleStopRequests({ output, stop }: UpContext, starting: Promise<RunningSystem>): void {
-  const ignore = (): void => output.say("info", "notice", "SIGHUP is ignored; SIGTERM stops the market.");
+  const ignore = (): void => output.notice("SIGHUP is ignored; SIGTERM stops the market.");
   onStopSignals({
     stop: () => void stop(),
     // Without a terminal, SIGHUP asks a service to reload its files, which the market does by itself.
     onHangUp: hasTerminal() ? undefined : ignore,
-    onStillStopping: () =>
-      output.say("warn", "warning", "still stopping; press Ctrl-C again to kill all processes"),
+    onStillStopping: () => output.warn("still stopping; press Ctrl-C again to kill all processes"),
     kill: () => {
-      output.say("warn", "warning", "killing all processes");
+      output.warn("killing all processes");
       process.exitCode = forcedStopExitCode;
       // If the start fails, there is no supervisor to kill the processes. They end by themselves when this process
       // exits and their IPC channels close.
@@ -301,8 +300,7 @@ function announceStart(up: UpContext, system: RunningSystem): void {
   const { flags, settings, directory, runSettings, output, isNew, isStopping } = up;
   if (flags.log.engine !== "course") announceToken(system, output);
   announceLayout(system, directory, flags, output, isNew);
-  for (const warning of startWarnings(system.cluster, directory, flags))
-    output.say("warn", "warning", warning);
+  for (const warning of startWarnings(system.cluster, directory, flags)) output.warn(warning);
   // Rights that the operator has stated, even as `false`, replace those of a sample.
   const hasStatedRights = settings.some(
     ({ name, source }) => ["control", "lab"].includes(name) && source !== "default",
