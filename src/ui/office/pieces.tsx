@@ -1,16 +1,13 @@
 /** Small components that the back office screens share. */
-import type { ComponentChildren, JSX } from "preact";
+
+import type { ComponentChildren, JSX, RenderableProps } from "preact";
 import type { LoadState } from "../shared/market-data.ts";
 import { ActionButton, EmptyState, StaleDataWarning, Table } from "../shared/parts.tsx";
 import { saveFile } from "../shared/save-file.ts";
 import { type Api, type PagedRows, useOffice, withQuery } from "./office.ts";
 import type { ReceiptRow } from "./receipt.ts";
 
-export function Link(props: {
-  readonly to: string;
-  readonly isCurrent?: boolean;
-  readonly children?: ComponentChildren;
-}): JSX.Element {
+export function Link(props: RenderableProps<{ to: string; isCurrent?: boolean }>): JSX.Element {
   const href = useOffice().href(props.to);
   return (
     <a href={href} aria-current={props.isCurrent ? "true" : undefined}>
@@ -199,10 +196,7 @@ export const itemLinkWithHiddenBadge = (item: Api["Item"]): JSX.Element => (
 );
 
 /** The screen's title. The children are its buttons. */
-export const Heading = (props: {
-  readonly title: string;
-  readonly children?: ComponentChildren;
-}): JSX.Element => (
+export const Heading = (props: RenderableProps<{ title: string }>): JSX.Element => (
   <div class="heading">
     <h1>{props.title}</h1>
     <div class="row">{props.children}</div>
@@ -226,11 +220,7 @@ export function ExportButton(props: {
 }
 
 /** Displays a secret that the market reveals only once. */
-export function NewSecretCard(props: {
-  readonly title: string;
-  readonly secret: string;
-  readonly children?: ComponentChildren;
-}): JSX.Element {
+export function NewSecretCard(props: RenderableProps<{ title: string; secret: string }>): JSX.Element {
   const { title, secret, children } = props;
   const { done } = useOffice();
   const copy = async (): Promise<void> => {

@@ -32,12 +32,6 @@ export const returnedUnitsOfLine = ({ returns = [] }: Order, line: number): numb
 /** The order's returns, refunds and cancellation, oldest first. */
 export function refundRows(order: Order): readonly RefundRow[] {
   const { cancelledAt: at, refundId, refundMinor, refundBreakdown: breakdown } = order;
-  const {
-    refundReversedAt: reversedAt,
-    refundOwedMinor: owedMinor,
-    refundCorrectedBy: correctedBy,
-    refundPaidElsewhere: paidElsewhere,
-  } = order;
   const rows = [
     ...(order.returns ?? []).map((each) => ({ ...each, kind: "return" })),
     ...(order.refunds ?? []).map((each) => ({ ...each, kind: "refund" })),
@@ -47,10 +41,10 @@ export function refundRows(order: Order): readonly RefundRow[] {
       refundId,
       refundMinor,
       breakdown,
-      reversedAt,
-      owedMinor,
-      correctedBy,
-      paidElsewhere,
+      reversedAt: order.refundReversedAt,
+      owedMinor: order.refundOwedMinor,
+      correctedBy: order.refundCorrectedBy,
+      paidElsewhere: order.refundPaidElsewhere,
     },
   ] as RefundRow[];
   return rows.filter((row) => row.refundId).sort((a, b) => a.refundId - b.refundId);
