@@ -44,10 +44,18 @@ const indent = (text: string): string => text.replace(/^/gm, "    ");
 
 const seedPropertiesUrl = new URL("seed-properties.ts", import.meta.url).href;
 
-/** Returns the extra Node flags for a test file: one that uses fast-check preloads seed-properties.ts. */
-function nodeFlagsForTestFile(file: string): string[] {
-  return readFileSync(file, "utf8").includes('"fast-check"') ? ["--import", seedPropertiesUrl] : [];
-}
+/** Whether a test file changes or measures its whole process, and so cannot share one with other files. */
+export const needsOwnProcess = (file: string): boolean =>
+  /process\.env\.\w+ = |"node:v8"|\/hooks\.ts"|^\/\/ Needs its own process/m.test(readFileSync(file, "utf8"));
+
+/** A test process is short-lived, so it starts with a large heap instead of collecting garbage while the heap grows. */
+const largeHeapFlags = ["--initial-old-space-size=512", "--min-semi-space-size=64", "--v8-pool-size=1"];
+
+/** Returns the Node flags for a test file that runs alone. One that uses fast-check preloads seed-properties.ts. */
+const nodeFlagsForTestFile = (file: string): string[] => [
+  ...(needsOwnProcess(file) ? [] : largeHeapFlags),
+  ...(readFileSync(file, "utf8").includes('"fast-check"') ? ["--import", seedPropertiesUrl] : []),
+];
 
 const testHostPath = fileURLToPath(new URL("test-host.ts", import.meta.url));
 
@@ -91,7 +99,7 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
     files: [program],
     concurrency: 1,
     signal: limit.signal,
-    ...(isShared ? { argv: files } : { execArgv: nodeFlagsForTestFile(first) }),
+    ...(isShared ? { argv: files, execArgv: largeHeapFlags } : { execArgv: nodeFlagsForTestFile(first) }),
   })) {
     if (type === "test:start") {
       path.length = data.nesting;

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { root } from "./check.ts";
+import { needsOwnProcess } from "./test-file.ts";
 
 export interface TestGroup {
   readonly name: string;
@@ -109,19 +110,13 @@ export const testGroups: readonly TestGroup[] = [
 ];
 
 /**
- * Matches the source of a test file that changes or measures its whole process, and so cannot share one with other
- * files.
- */
-const ownProcessPattern = /process\.env\.\w+ = |"node:v8"|\/hooks\.ts"|^\/\/ Needs its own process/m;
-
-/**
  * How many of the shorter test files in test/ share one process. With more, the last process would keep running long
  * after the others.
  */
 const filesPerProcess = 5;
 
-/** Its tests get their own process. Otherwise the process for `src/api` would run long after all others. */
-const ordersFolder = "src/api/routes/orders/";
+/** Each of these folders gets its own process. Otherwise the process for `src/api` would run long after all others. */
+const heavyFolder = /^src\/api\/routes\/(orders|imports)\//;
 
 /** Loading the market's modules takes about as long as the unit tests of each of these folders, so they share a process. */
 const lightFolders = /^(lab|src\/(app|cli|client|features|health|market|protocol|recovery))\//;
@@ -136,10 +131,9 @@ export function assignFilesToProcesses(
   const isByFolder = group === "long-unit" || quickStages.some((stage) => stage.groups.includes(group));
   let shorter = 0;
   const keyOf = (file: string): string | number => {
-    if (ownProcessPattern.test(readFileSync(resolve(root, file), "utf8"))) return file;
+    if (needsOwnProcess(resolve(root, file))) return file;
     if (group === "unit" && lightFolders.test(file)) return "light";
-    if (file.startsWith(ordersFolder)) return ordersFolder;
-    if (isByFolder) return dirname(file).split("/", 2).join("/");
+    if (isByFolder) return heavyFolder.exec(file)?.[0] ?? dirname(file).split("/", 2).join("/");
     return ["operators", "browsers", "processes"].includes(group) && !slowestFiles.includes(file)
       ? Math.floor(shorter++ / filesPerProcess)
       : file;
@@ -149,7 +143,7 @@ export function assignFilesToProcesses(
 
 /** The stages that `npm test` runs after the static checks. They need no programs besides npm packages. */
 export const quickStages: readonly TestStage[] = [
-  { groups: ["conformance", "cluster", "unit", "readme", "simulator"], concurrency: 3 },
+  { groups: ["conformance", "cluster", "unit", "readme", "simulator"], concurrency: 4 },
 ];
 
 export const slowStages: readonly TestStage[] = [

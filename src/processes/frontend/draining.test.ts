@@ -5,10 +5,11 @@ import { describe, test } from "node:test";
 import { changeFeedLimits } from "../../api/http/request/limits.ts";
 import { openLiveStream } from "../../api/routes/live/page.test-support.ts";
 import { liveLimits } from "../../api/services/live/limits.ts";
+import { overrideLimits } from "../../lib/override-limits.test-support.ts";
 import { startWorldForTest, until } from "./test-support/fake-world.test-support.ts";
 
-Object.assign(liveLimits, { checkMs: 20 });
-Object.assign(changeFeedLimits, { drainingWaitMs: 20 });
+overrideLimits(liveLimits, { checkMs: 20 });
+overrideLimits(changeFeedLimits, { drainingWaitMs: 20 });
 
 describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
   test("a draining front-end reports not ready and closes each connection after its reply, until draining is cancelled", async (t) => {

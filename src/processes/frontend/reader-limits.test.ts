@@ -8,6 +8,7 @@ import { before, describe, type TestContext, test } from "node:test";
 import { changeFeedLimits, exportLimits } from "../../api/http/request/limits.ts";
 import { ChangeReads } from "../../api/routes/changes/change-reads.ts";
 import { present } from "../../lib/assert.ts";
+import { overrideLimits } from "../../lib/override-limits.test-support.ts";
 import { requestTimeouts } from "../../protocol/request-deadlines.ts";
 import {
   sendRaw,
@@ -18,8 +19,8 @@ import {
 import { shopFor } from "./test-support/shop.test-support.ts";
 
 // A busy machine must not make the waiting readers time out.
-Object.assign(requestTimeouts, { readDeadlineMs: 30_000 });
-Object.assign(changeFeedLimits, { turnWaitMs: 15_000 });
+overrideLimits(requestTimeouts, { readDeadlineMs: 30_000 });
+overrideLimits(changeFeedLimits, { turnWaitMs: 15_000 });
 
 async function request(url: string): Promise<IncomingMessage> {
   const [reply] = await once(get(url, { agent: false }), "response");

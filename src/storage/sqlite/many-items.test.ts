@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import { changedItems, withItems } from "../../app/fixture.test-support.ts";
 import { HashSum } from "../../lib/hash128.ts";
+import { overrideLimits } from "../../lib/override-limits.test-support.ts";
 import { itemId, logIndex, position, term } from "../../lib/units.ts";
 import type { RowChanges } from "../../market/state/state.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
@@ -15,7 +16,7 @@ import { threadLimits } from "./store-thread.ts";
 
 // Needs its own process, because it changes the limits of all threads.
 /** Lower the threads' memory limits. With the real limits, this test would need a million items and take a minute. */
-Object.assign(threadLimits, { maxOldGenerationSizeMb: 32 });
+overrideLimits(threadLimits, { maxOldGenerationSizeMb: 32 });
 const itemCount = 60_000;
 const longText = "ä".repeat(120);
 

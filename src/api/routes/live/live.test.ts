@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../../lib/assert.ts";
+import { overrideLimits } from "../../../lib/override-limits.test-support.ts";
 import {
   sendRaw,
   stocks,
@@ -12,7 +13,7 @@ import { liveLimits } from "../../services/live/limits.ts";
 import { addKey, bearer, localTokenHeaders, setAccess } from "../access/access.test-support.ts";
 import { openLiveStream, stockEvent } from "./page.test-support.ts";
 
-Object.assign(liveLimits, { updateMs: 20, checkMs: 20, staleAfterMs: 30_000 });
+overrideLimits(liveLimits, { updateMs: 20, checkMs: 20, staleAfterMs: 30_000 });
 
 const leasedOptions: WorldOptions = {
   cache: 64,

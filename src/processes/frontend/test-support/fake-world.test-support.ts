@@ -25,11 +25,16 @@ export const stocks = present(builtinMarkets.get("stocks"), "the stock market");
 /** Keyed by the path segment of the items. All tests of a process share them, so that each schema is compiled once. */
 const replyCheckers = new Map<string, ReplyChecker>();
 
+/** Taken at load time, because a test may mock the timers. */
+const realSetTimeout = setTimeout;
+
+/** Checks in each turn of the event loop at first, and then every millisecond, which leaves the processor to others. */
 export async function until(what: string, holds: () => boolean): Promise<void> {
-  const limitMs = performance.now() + 20_000;
+  const startMs = performance.now();
   while (!holds()) {
-    assert.ok(performance.now() < limitMs, `never came about: ${what}`);
-    await new Promise((resolve) => setImmediate(resolve));
+    const waitedMs = performance.now() - startMs;
+    assert.ok(waitedMs < 20_000, `never came about: ${what}`);
+    await new Promise((resolve) => (waitedMs < 20 ? setImmediate(resolve) : realSetTimeout(resolve, 1)));
   }
 }
 
