@@ -1,4 +1,5 @@
-/** `npm run bench -- NAME [FLAGS]` runs one benchmark, whose file begins with its flags. `--list` lists them. */
+/** `npm run bench -- NAME [FLAGS]` runs one benchmark, and `NAME --help` shows its flags. `--list` lists the benchmarks. */
+import { readFileSync } from "node:fs";
 import { exitWithError } from "./exit-with-error.ts";
 
 const benchmarks = [
@@ -20,7 +21,7 @@ const benchmarks = [
 ] as const;
 
 const [first] = process.argv.slice(2);
-if (first === "--list") {
+if (first === "--list" || first === "--help") {
   for (const [name, file, subject] of benchmarks)
     console.log(`${name.padEnd(18)}bench/${file.padEnd(21)}${subject}`);
 } else {
@@ -28,5 +29,8 @@ if (first === "--list") {
   const [, file] =
     benchmarks.find(([name]) => name === wanted) ??
     exitWithError(`there is no benchmark named ${wanted}; \`npm run bench -- --list\` shows the names`);
-  await import(`./${file}`);
+  if (process.argv.includes("--help")) {
+    const [openingComment = ""] = readFileSync(new URL(file, import.meta.url), "utf8").split("*/", 1);
+    console.log(openingComment.replace(/^(\/\*\*| \*) ?/gm, "").trim());
+  } else await import(`./${file}`);
 }
