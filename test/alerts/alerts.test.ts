@@ -8,8 +8,9 @@ import { test } from "node:test";
 
 const skip = spawnSync("promtool", ["--version"]).status !== 0 && "promtool is not installed";
 
-test("the Prometheus alerts fire exactly as the test cases in cases.yml expect", { skip }, () => {
-  const { status, stdout, stderr } = spawnSync("promtool", ["test", "rules", "cases.yml"], {
+test("the Prometheus alerts fire exactly as their test cases expect", { skip }, () => {
+  const files = ["cases.yml", "day-long-cases.yml"];
+  const { status, stdout, stderr } = spawnSync("promtool", ["test", "rules", ...files], {
     cwd: import.meta.dirname,
     encoding: "utf8",
   });
