@@ -16,9 +16,12 @@ const chromiumPath = findProgram("chromium-headless-shell") ?? findProgram("chro
 /** The reason to skip browser tests, or `false` if Chromium is installed. */
 export const skipWithoutChromium = chromiumPath === undefined && "chromium is not installed";
 
-/** Rebuilds the web pages, so that tests see the current sources, and then launches Chromium. */
+let builtPages: Promise<void> | undefined;
+
+/** Launches Chromium. A process's first launch rebuilds the web pages, so that tests see the current sources. */
 export async function launchChromium(): Promise<Browser> {
-  await buildPages();
+  builtPages ??= buildPages();
+  await builtPages;
   const { chromium } = await import("playwright-core");
   return await chromium.launch({
     executablePath: present(chromiumPath, "chromium"),

@@ -19,6 +19,7 @@ import { doubtfulParcels } from "../../imports/drawn-rows.ts";
 import { Dice } from "../../intent/table-spellings.ts";
 import { launchChromium, skipWithoutChromium } from "../browser.test-support.ts";
 import { registerCleanup, startMarket } from "../market.test-support.ts";
+import { reopenOffice } from "./reopen-office.test-support.ts";
 
 async function openShop(t: TestContext) {
   const definition = { name: "shop", resource: "stocks", currency: "EUR", items: [] };
@@ -90,7 +91,7 @@ test("a script gets what the file's author meant, or changes nothing", async (t)
 const jobLabels = { edit: "Edit items", receive: "Receive a delivery", count: "Count the stock" };
 
 /** Uses each control on the screen that says something true of the file, and presses the button if it can. */
-async function importInOffice(page: Page, url: string, attempt: Attempt): Promise<void> {
+async function importInOffice(page: Page, key: string, attempt: Attempt): Promise<void> {
   const { job, delivery, bytes, truths } = attempt;
   const main = page.getByRole("main");
   const untilReply = async (act: () => Promise<unknown>): Promise<void> => {
@@ -102,12 +103,11 @@ async function importInOffice(page: Page, url: string, attempt: Attempt): Promis
       .first()
       .waitFor();
   };
-  await page.goto(`${url}/office#/${job === "track" ? "ship" : "import"}`);
   // Each draw has another author, whose headings may mean something else.
   await page.evaluate(
     "Object.keys(localStorage).filter((key) => key.startsWith('bazaar columns')).forEach((key) => localStorage.removeItem(key))",
   );
-  await page.reload();
+  await reopenOffice(page, job === "track" ? "/ship" : "/import", key);
   if (job !== "track") await main.getByRole("radio", { name: jobLabels[job] }).check();
   await untilReply(async () => {
     const file = { name: "file", mimeType: "application/octet-stream", buffer: Buffer.from(bytes) };
@@ -159,6 +159,6 @@ test("the office gets what the file's author meant, or changes nothing", {
   await page.keyboard.press("Enter");
   await page.getByRole("banner").getByText("Marta").waitFor();
   await checkDraws(t, shop, ["edit", "receive", "count", "track"], (attempt) =>
-    importInOffice(page, market.url, attempt),
+    importInOffice(page, secret, attempt),
   );
 });

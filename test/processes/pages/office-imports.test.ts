@@ -48,6 +48,7 @@ test("the office's import screens", { skip: skipWithoutChromium }, async (t) => 
   });
 
   await t.test("the next file with these headings is read alike, and the screen says so", async () => {
+    await page.reload();
     await start("Edit items", "Kod,Kwota\nMug-1,4.00\nPot-1,5.00\n");
     await says(remembered);
     assert.deepEqual([await menu("Kod").inputValue(), await menu("Kwota").inputValue()], ["sku", "price"]);
@@ -81,6 +82,7 @@ test("the office's import screens", { skip: skipWithoutChromium }, async (t) => 
     await api("PATCH", "items/Pot", { requiresShipping: true });
     for (const parcel of ["DHL-A", "DHL-B"]) {
       const { number } = await api("POST", "orders", { name: "Pot", quantity: 1 });
+      await page.reload();
       await open("/ship");
       await chooseFile(`order,Paczka\n${number},${parcel}\n`);
       await (parcel === "DHL-A" ? menu("Paczka").selectOption("tracking") : shows(remembered));

@@ -11,6 +11,7 @@ import {
   skipWithoutChromium,
 } from "../browser.test-support.ts";
 import { registerCleanup, startMarket } from "../market.test-support.ts";
+import { reopenOffice } from "./reopen-office.test-support.ts";
 
 test("the back office offers what the market knows", { skip: skipWithoutChromium }, async (t) => {
   const definition = { name: "shop", resource: "items", currency: "EUR", items: [] };
@@ -31,10 +32,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     return (await reply.json()).data;
   };
   const [main, dialog] = [page.getByRole("main"), page.getByRole("dialog")];
-  const open = async (place: string): Promise<void> => {
-    await page.goto(`${market.url}/office#${place}`);
-    await page.reload();
-  };
+  const open = (place: string) => reopenOffice(page, place, secret);
   const click = (name: string, within: Locator = main) =>
     within.getByRole("button", { name, exact: true }).first().click();
   const box = (name: string) => page.getByRole("combobox", { name, exact: true });

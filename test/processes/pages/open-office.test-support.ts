@@ -4,6 +4,7 @@ import type { TestContext } from "node:test";
 import type { Locator } from "playwright-core";
 import { collectPageErrors, launchChromium } from "../browser.test-support.ts";
 import { registerCleanup, startMarket } from "../market.test-support.ts";
+import { reopenOffice } from "./reopen-office.test-support.ts";
 
 /** The browser's time zone is Tokyo's, so that a time in UTC would show. `wrong` collects the page's errors. */
 export async function openOffice(t: TestContext, items: readonly object[]) {
@@ -32,10 +33,7 @@ export async function openOffice(t: TestContext, items: readonly object[]) {
       assert.equal(reply.status(), 200, await reply.text());
       return (await reply.json()).data;
     },
-    async open(place: string): Promise<void> {
-      await page.goto(`${market.url}/office#${place}`);
-      await page.reload();
-    },
+    open: (place: string) => reopenOffice(page, place, secret),
     click: (name: string, within: Locator = main) =>
       within.getByRole("button", { name, exact: true }).first().click(),
     told: (text: string) => page.getByRole("status").getByText(text).waitFor(),
