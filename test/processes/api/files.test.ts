@@ -5,7 +5,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { call } from "../../../lab/harness/http.ts";
+import { call, dataOf } from "../../../lab/harness/http.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
 import { root } from "../../../scripts/check.ts";
 import { writeShop } from "../../../src/cli/new-shop/shop-files.ts";
@@ -27,6 +27,11 @@ async function runSubcommand(subcommand: string, ...words: readonly string[]): P
   const { code, stdout, stderr } = await sharedMarket().run(subcommand, ...words);
   assert.equal(code, 0, stdout + stderr);
   return stdout;
+}
+
+/** Adds the items of a CSV text, without the cost of a subcommand. */
+async function addItems(text: string): Promise<void> {
+  dataOf(await call(`${sharedMarket().url}/stocks/import?similar=new`, { text, type: "text/csv" }));
 }
 
 /** Writes a file into the market's temporary directory, and returns its path. */
@@ -69,11 +74,7 @@ test("an item export can be edited, saved as tab-separated UTF-16, and imported 
 });
 
 test("a count sheet from `export` comes back, and a dry run lists each value before and after", async () => {
-  await runSubcommand(
-    "import",
-    writeTestFile("pots.csv", "name,sku,price,quantity\nWok,P-1,1,20\nPan,P-2,1,4\n"),
-    ...areNew,
-  );
+  await addItems("name,sku,price,quantity\nWok,P-1,1,20\nPan,P-2,1,4\n");
   const sheet = await runSubcommand("export", "count-sheet");
   const filled = sheet.replace("P-1,Wok,default,", "$&19").replace("P-2,Pan,default,", "$&1");
   assert.match(
@@ -92,11 +93,7 @@ function receiveOnTerminal(data: string, words: readonly string[]) {
 }
 
 test("`receive` asks about an unknown unit on a terminal and in a script", needsTerminal, async () => {
-  await runSubcommand(
-    "import",
-    writeTestFile("egg.csv", "name,sku,price,quantity\nEgg,E-1,1,0\n"),
-    ...areNew,
-  );
+  await addItems("name,sku,price,quantity\nEgg,E-1,1,0\n");
   const words = [writeTestFile("tray.csv", "SKU,Qty,Unit\nE-1,2,Tray\n"), "--delivery", "T1", "--dry-run"];
   const onTerminal = (...more: readonly string[]) =>
     receiveOnTerminal(sharedMarket().data, [...words, ...more]);
@@ -110,11 +107,7 @@ test("`receive` asks about an unknown unit on a terminal and in a script", needs
 test("`export` writes orders, payments and taxes in a time zone, with decimal commas, and texts as typed", async (t) => {
   const client = new BazaarClient({ url: sharedMarket().url });
   t.after(() => client.close());
-  await runSubcommand(
-    "import",
-    writeTestFile("tea.csv", "name,price,quantity\nTaxed tea,11.90,1\n"),
-    ...areNew,
-  );
+  await addItems("name,price,quantity\nTaxed tea,11.90,1\n");
   const adjustments = [{ kind: "tax", label: "VAT", amountMinor: 190, included: true }] as const;
   const placed = await client.order({
     name: "Taxed tea",
@@ -260,11 +253,7 @@ test("a shop from `init` refuses the count of a renamed store until the command 
 
 test("a delivery that the command line and several clients send at once is added once, and serves the waiting list", async (t) => {
   const { url } = sharedMarket();
-  await runSubcommand(
-    "import",
-    writeTestFile("jug.csv", "name,sku,price,quantity\nJug,JUG-1,5,0\n"),
-    ...areNew,
-  );
+  await addItems("name,sku,price,quantity\nJug,JUG-1,5,0\n");
   const clients = [new BazaarClient({ url }), new BazaarClient({ url })] as const;
   for (const client of clients) t.after(() => client.close());
   await clients[0].joinWaitingList({ name: "Jug", quantity: 2, customer: "ann" });
@@ -289,7 +278,7 @@ test("the guide's examples of `import`, `receive` and `count` print what the gui
   for (const [, name = "", text = ""] of guides.matchAll(/`(\w+\.csv)`:\n\n```csv\n(.*?)```/gs))
     writeTestFile(name, text);
   // The guide's shop starts empty. This one has items without skus, which are in doubt until some item has one.
-  await runSubcommand("import", writeTestFile("first-sku.csv", "name,sku,price\nLid,LID-1,1\n"), ...areNew);
+  await addItems("name,sku,price\nLid,LID-1,1\n");
   const codes = [];
   for (const [, line = "", shown] of guides.matchAll(
     /^\$ npx --no-install bazaar (.*?)\n(.*?)(?=^\$|^```)/gms,
