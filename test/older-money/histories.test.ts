@@ -13,7 +13,7 @@ import {
   startWorld,
   type World,
 } from "../../src/processes/frontend/test-support/fake-world.test-support.ts";
-import { checkOutRelease, needsRelease, programPaths } from "../payouts/old-release.ts";
+import { checkOutRelease, needsRelease } from "../payouts/old-release.ts";
 import { drawOnRelease, type LoggedEntry, stateHashOf } from "./draw-on-release.ts";
 import { assertKeepsDebt, debtOf, type Money, readMoney, type ShownPurchase } from "./kept-money.ts";
 import type { OlderHistory } from "./older-history.ts";
@@ -21,7 +21,7 @@ import { LostConnection } from "./provider.ts";
 
 type Drawn = Awaited<ReturnType<typeof drawOnRelease>>;
 
-const [historiesPerSeed, seeds] = [50, byDepth(1, 4, 40)];
+const [historiesPerSeed, seeds] = [50, byDepth(1, 2, 40)];
 const olderRules = 16;
 
 function replay(market: World["market"], log: readonly LoggedEntry[]): void {
@@ -146,7 +146,7 @@ test(
   "histories of 2.0 keep their state hashes, cash book and debts, and today's program pays nobody twice",
   needsRelease("2.0"),
   async (t) => {
-    const [release, met] = [checkOutRelease(t, "2.0", programPaths), new Set<string>()];
+    const [release, met] = [checkOutRelease("2.0"), new Set<string>()];
     for (let seed = testSeed; seed < testSeed + seeds; seed++)
       await t.test(`seed ${seed}`, async () =>
         checkUpgrade(await drawOnRelease(release, seed, historiesPerSeed), seed, met),

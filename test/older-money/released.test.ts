@@ -1,7 +1,7 @@
 /** Compares every order's purchase in test/released with what 2.0 shows. Other tests compare the recorded replies. */
 import { readdirSync } from "node:fs";
 import { test } from "node:test";
-import { checkOutRelease, needsRelease, programPaths } from "../payouts/old-release.ts";
+import { installRelease, needsRelease } from "../payouts/old-release.ts";
 import { type ReleasedFormat, unpackReleasedData } from "../processes/released.test-support.ts";
 import { compareReleases } from "./compare-releases.ts";
 
@@ -12,7 +12,7 @@ const formats = readdirSync(new URL("../released", import.meta.url)).flatMap(
 test("the data of every released format keeps the cash book and the debts that 2.0 shows", async (t) => {
   const { skip } = needsRelease("2.0");
   if (skip) return t.skip(skip);
-  const release = checkOutRelease(t, "2.0", programPaths);
+  const release = installRelease(t, "2.0");
   for (const format of formats)
     await t.test(`format ${format}`, async (t) => {
       const counts = await compareReleases(t, release, (data) => unpackReleasedData(format, data));

@@ -1,6 +1,6 @@
 /** Takes the program, the client and the manual's payout program of an earlier release from git's history. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
@@ -20,17 +20,44 @@ export const needsRelease = (release: Release): { readonly skip: string | false 
     `git does not have the commit ${releaseCommits[release]}`,
 });
 
-const shopPaths = ["src/client", "src/lib", "docs/*pay*.md", "package.json", "tsconfig.json"];
-/** What the command `bazaar` needs besides. */
-export const programPaths = [...shopPaths, "bin", "src", "published"];
+const sourcePaths = [
+  ...["bin", "src", "published", "docs/*pay*.md", "package.json", "tsconfig.json"],
+  ...["scripts/bundle.ts", "scripts/check.ts", ":!*.test.ts"],
+];
+const checkouts = new Map<Release, string>();
+const bundles = "dist/bundles/market";
 
-/** Returns the root of the files, which are deleted after the test. */
-export function checkOutRelease(t: TestContext, release: Release, paths = shopPaths): URL {
-  const directory = mkdtempSync(join(tmpdir(), "bazaar-release-"));
+/** Returns the directory of the release's files, which all tests of this process share. */
+function sharedCheckout(release: Release): string {
+  return checkouts.getOrInsertComputed(release, () => {
+    const directory = mkdtempSync(join(tmpdir(), "bazaar-release-"));
+    process.once("exit", () => rmSync(directory, { recursive: true }));
+    const archive = join(directory, "release.tar");
+    const words = ["archive", "--output", archive, releaseCommits[release], ...sourcePaths];
+    execFileSync("git", words, { cwd: root });
+    execFileSync("tar", ["-xf", archive, "-C", directory]);
+    symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
+    return directory;
+  });
+}
+
+/** Returns the root of the release's sources, which a test must not change. */
+export const checkOutRelease = (release: Release): URL => pathToFileURL(`${sharedCheckout(release)}/`);
+
+/**
+ * Returns the root of an installation, whose `bin/bazaar.mjs` the test may replace. It runs the release's bundles, as
+ * users do. From the sources, each process would take several times as long to start.
+ */
+export function installRelease(t: TestContext, release: Release): URL {
+  const checkout = sharedCheckout(release);
+  if (!existsSync(join(checkout, bundles)))
+    execFileSync(process.execPath, ["scripts/bundle.ts", bundles], { cwd: checkout });
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-installed-"));
   t.after(() => rmSync(directory, { recursive: true }));
-  const archive = join(directory, "release.tar");
-  execFileSync("git", ["archive", "--output", archive, releaseCommits[release], ...paths], { cwd: root });
-  execFileSync("tar", ["-xf", archive, "-C", directory]);
-  symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
+  // A bundle finds `bin` from its real path, so a link would not do.
+  for (const name of ["bin", "dist", "docs", "package.json"])
+    cpSync(join(checkout, name), join(directory, name), { recursive: true });
+  for (const name of ["src", "published", "node_modules"])
+    symlinkSync(join(checkout, name), join(directory, name));
   return pathToFileURL(`${directory}/`);
 }

@@ -20,7 +20,7 @@ import { BazaarClient, type Order } from "../../../src/client/index.ts";
 import { present } from "../../../src/lib/assert.ts";
 import type { ClusterStatus } from "../../../src/protocol/process.ts";
 import { startManualProgram, thisCheckout } from "../../payouts/manual-program.ts";
-import { checkOutRelease, needsRelease, programPaths } from "../../payouts/old-release.ts";
+import { installRelease, needsRelease } from "../../payouts/old-release.ts";
 import { addPayment, done, resumeUnchecked } from "../../payouts/stripe-shop.ts";
 import { inlineCommand } from "../guide-reader.test-support.ts";
 import { registerCleanup } from "../market.test-support.ts";
@@ -59,7 +59,7 @@ async function startWarehouse(t: TestContext): Promise<{ url: string; addresses:
 
 /** Opens a shop with 2.0. Each buyer buys one mug, and has their name as their address. */
 async function openShop(t: TestContext) {
-  const release = checkOutRelease(t, "2.0", programPaths);
+  const release = installRelease(t, "2.0");
   const folder = new ShopFolder(t);
   const installOld = (): void => folder.install(fileURLToPath(`${release}bin/bazaar.mjs`));
   const settingsPath = join(folder.directory, "bazaar.json");

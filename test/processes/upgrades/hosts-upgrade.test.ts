@@ -20,7 +20,7 @@ import {
   EtcdCluster,
   skipWithoutEtcd,
 } from "../../../src/replication/external/etcd/etcd-cluster.test-support.ts";
-import { checkOutRelease, needsRelease, programPaths } from "../../payouts/old-release.ts";
+import { installRelease, needsRelease } from "../../payouts/old-release.ts";
 import { inlineCommand } from "../guide-reader.test-support.ts";
 import { printOutputIfFailed, registerCleanup, temporaryDirectory } from "../market.test-support.ts";
 import { skipWithoutProxy, startProxy } from "../proxy.test-support.ts";
@@ -96,7 +96,7 @@ async function untilRules({ folder }: Host, adopted: number): Promise<void> {
 test("three hosts of 2.0 are upgraded under load, and no order or refund is lost or repeated", {
   skip,
 }, async (t) => {
-  const release = checkOutRelease(t, "2.0", programPaths);
+  const release = installRelease(t, "2.0");
   const etcd = await EtcdCluster.start(1);
   registerCleanup(t, () => etcd.close());
   const shared = { engineUrl: etcd.url(), archive: join(temporaryDirectory(t), "archive") };
@@ -135,7 +135,7 @@ test("three hosts of 2.0 are upgraded under load, and no order or refund is lost
 test("a host refuses to start beside one before 2.0, and starts once that has stopped", {
   skip: skipWithoutEtcd || needsRelease("1.0").skip,
 }, async (t) => {
-  const release = checkOutRelease(t, "1.0", programPaths);
+  const release = installRelease(t, "1.0");
   const etcd = await EtcdCluster.start(1);
   registerCleanup(t, () => etcd.close());
   const shared = { engineUrl: etcd.url(), archive: join(temporaryDirectory(t), "archive") };

@@ -14,7 +14,7 @@ import { latestRules } from "../../../src/app/schema.ts";
 import { BazaarClient } from "../../../src/client/index.ts";
 import { readStoredIndex } from "../../../src/storage/sqlite/file/stored-index.ts";
 import { countOrders } from "../../../src/storage/sqlite/order-history.ts";
-import { checkOutRelease, needsRelease, programPaths } from "../../payouts/old-release.ts";
+import { checkOutRelease, installRelease, needsRelease } from "../../payouts/old-release.ts";
 import { isFullDepth, registerCleanup, startMarket } from "../market.test-support.ts";
 import {
   compactLogsPast,
@@ -39,7 +39,7 @@ async function restart(market: Market, name: string, signal: NodeJS.Signals = "S
 const adoptedRules = async (market: Market) => (await market.processes("order")).map(({ rules }) => rules);
 
 function installOldRelease(t: TestContext): readonly [URL, ShopFolder] {
-  const [release, folder] = [checkOutRelease(t, "2.0", programPaths), new ShopFolder(t)];
+  const [release, folder] = [installRelease(t, "2.0"), new ShopFolder(t)];
   folder.install(fileURLToPath(`${release}bin/bazaar.mjs`));
   return [release, folder];
 }
@@ -136,7 +136,7 @@ test("an open market of 2.0 keeps its settings", needsRelease("2.0"), async (t) 
 test("an upgraded replica that has fallen behind copies a state of 2.0, and that release still reads how far it is", {
   ...needsRelease("2.0"),
 }, async (t) => {
-  const release = checkOutRelease(t, "2.0", programPaths);
+  const release = installRelease(t, "2.0");
   const entry = fileURLToPath(`${release}bin/bazaar.mjs`);
   const { market, ledger } = await startRecoveryFixture(t, { ...shortLogOptions, entry });
   await ledger.placeOrders(20);
@@ -162,7 +162,7 @@ test("an upgraded replica that has fallen behind copies a state of 2.0, and that
 test("the subcommands refuse a market that a version before 2.0 has started, but stop it", {
   ...needsRelease("1.0"),
 }, async (t) => {
-  const entry = fileURLToPath(`${checkOutRelease(t, "1.0", programPaths)}bin/bazaar.mjs`);
+  const entry = fileURLToPath(`${checkOutRelease("1.0")}bin/bazaar.mjs`);
   const market = await startMarket(t, { standalone: true, entry });
   for (const words of [["status"], ["key", "list"], ["backup", market.file("refused.bak")]] as const) {
     const { code, stderr } = await market.run(words[0], ...words.slice(1));

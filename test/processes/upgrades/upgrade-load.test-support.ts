@@ -22,7 +22,7 @@ export const restartWithinMs = 120_000;
 
 const [stock, priceMinor] = [1_000_000, 2_000];
 /** On a busy machine, the payout program falls behind faster staff, and every step of a test waits for it. */
-const [buyerPauseMs, staffPauseMs] = isFullDepth ? [50, 200] : [150, 400];
+const [buyerPauseMs, staffPauseMs] = isFullDepth ? [50, 200] : [300, 400];
 /** Partial refunds take turns through the amounts from 1 to this, so that one is not mistaken for another. */
 const partialRefundMinorMax = 97;
 
