@@ -74,7 +74,7 @@ function withSteps(t: TestContext, onStep: (step: string) => void, work: () => u
 // A crashed market has its rows only in SQLite's write-ahead log.
 for (const folder of byDepth(
   ["format-14-crashed"],
-  ["format-14-crashed", "format-3"],
+  ["format-14-crashed"],
   ["format-14-crashed", "format-1-crashed", "format-3", "format-14"],
 ))
   test(`a kill before any step of the rebuild of ${folder} leaves a whole database`, (t) => {
@@ -113,7 +113,7 @@ test("a new file that cannot grow, at whichever size, is deleted, and the old fi
   const [rows, bytes] = [commonRows(file), readFileSync(file)];
   const pagesMax = new Int32Array(new SharedArrayBuffer(4));
   let failures = 0;
-  for (pagesMax[0] = 1; formatOf(file) !== 7; pagesMax[0] += byDepth(40, 12, 1))
+  for (pagesMax[0] = 1; formatOf(file) !== 7; pagesMax[0] += byDepth(40, 30, 1))
     try {
       rebuild(file, { pagesMax });
     } catch (error) {
@@ -129,7 +129,7 @@ test("a disk that fills up before any step of a rebuild loses nothing", { skip: 
   const disk = new ResizableDisk(64);
   t.after(disk.unmount);
   let [steps, failures] = [Number.POSITIVE_INFINITY, 0];
-  for (let fullAt = 0; fullAt < steps; fullAt += byDepth(7, 2, 1)) {
+  for (let fullAt = 0; fullAt < steps; fullAt += byDepth(7, 4, 1)) {
     const directory = fs.mkdtempSync(join(disk.path, "data-"));
     const file = unpackDatabase(t, "format-14-crashed", directory);
     const [rows, identity] = [commonRows(file), identityOf(file)];

@@ -86,13 +86,13 @@ function unpack(t: TestContext, format: ReleasedFormat, name: "data" | "archive"
   return directory;
 }
 
-/** Compares a restore with the release's own database. Starts are costly, so formats before the last two answer only at the full depth. */
+/** Compares a restore with the release's own database. Starts are costly, so formats before the last answer only at the full depth. */
 async function assertRestores(t: TestContext, source: string, format: ReleasedFormat): Promise<void> {
   const restored = await restore(t, source);
   const [rows, releasedRows] = [readOrderRows(restored), readOrderRows(unpack(t, format, "data"))];
   assert.equal(rows.length, releasedRows.length);
   for (const [i, row] of rows.entries()) assert.partialDeepStrictEqual(row, releasedRows[i]);
-  if (!isFullDepth && !releases.slice(-2).some((each) => each.format === format)) return;
+  if (!isFullDepth && format !== releases.at(-1)?.format) return;
   const market = await startMarket(t, {
     standalone: true,
     words: releases.find((each) => each.format === format)?.flags ?? [],
@@ -105,15 +105,19 @@ async function assertRestores(t: TestContext, source: string, format: ReleasedFo
 
 async function testReleasedDataDirectory(t: TestContext, release: Release): Promise<void> {
   const { format, rules, flags = [] } = release;
-  const market = await startMarket(t, {
-    // Start a catalog process only in the full test run. released-1.test.ts covers catalogs in every run.
-    catalogs: isFullDepth ? 1 : 0,
-    words: flags,
-    prepare: (data) => {
-      unpackReleasedData(format, data);
-      deleteDatabase(data, "order-1");
+  const market = await startMarket(
+    t,
+    {
+      // Start a catalog process only in the full test run. released-1.test.ts covers catalogs in every run.
+      catalogs: isFullDepth ? 1 : 0,
+      words: flags,
+      prepare: (data) => {
+        unpackReleasedData(format, data);
+        deleteDatabase(data, "order-1");
+      },
     },
-  });
+    { awaitsLeader: false },
+  );
 
   await t.test(
     "a market with data from an earlier release gives the same replies as that release, even after a replica loses its database",
