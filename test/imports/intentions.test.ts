@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { BazaarClient } from "../../src/client/client.ts";
+import { shareWorkbookThread } from "../../src/imports/read/xlsx/shared-thread.test-support.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { seededRandom } from "../../src/lib/random.ts";
 import { startWorldForTest } from "../../src/processes/frontend/test-support/fake-world.test-support.ts";
@@ -24,6 +25,8 @@ import {
   shopAt,
 } from "./drawn-market.ts";
 import { mishaps } from "./drawn-mishaps.ts";
+
+shareWorkbookThread();
 
 /** If one of these is true, the file would do what is meant without it. But only its author can know that. */
 const neededAnswers = [

@@ -5,11 +5,14 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { testSeed } from "../../scripts/test-seed.ts";
+import { shareWorkbookThread } from "../../src/imports/read/xlsx/shared-thread.test-support.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { seededRandom } from "../../src/lib/random.ts";
 import { shopFor } from "../../src/processes/frontend/test-support/shop.test-support.ts";
 import { drawSheet, type Job, type Sheet, type Stock, type Trap, traps } from "./stock-sheets.ts";
 import { Dice } from "./table-spellings.ts";
+
+shareWorkbookThread();
 
 type Shop = Awaited<ReturnType<typeof shopFor>>;
 

@@ -8,10 +8,13 @@ import { type TestContext, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { allItems } from "../../src/api/routes/imports/import.test-support.ts";
+import { shareWorkbookThread } from "../../src/imports/read/xlsx/shared-thread.test-support.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { seededRandom } from "../../src/lib/random.ts";
 import { shopFor } from "../../src/processes/frontend/test-support/shop.test-support.ts";
 import { Dice, errorValues, saveTable, spellInteger, type Table } from "./table-spellings.ts";
+
+shareWorkbookThread();
 
 type Shop = Awaited<ReturnType<typeof shopFor>>;
 

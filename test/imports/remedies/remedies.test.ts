@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type FindingCode, findingCodes } from "../../../src/imports/findings/finding-codes.ts";
+import { shareWorkbookThread } from "../../../src/imports/read/xlsx/shared-thread.test-support.ts";
 import type { Finding } from "../../../src/ui/model/file-choices.ts";
 import { byHttp, inItsOwnProcess, inThisProcess, onCommandLine } from "./callers.ts";
 import type { Case, Cases } from "./case.ts";
@@ -18,6 +19,8 @@ import { findOfferingPlaces, type Place } from "./offering-places.ts";
 import { parcelCases } from "./parcel-cases.ts";
 import { readingCases } from "./reading-cases.ts";
 import { valueCases } from "./value-cases.ts";
+
+shareWorkbookThread();
 
 const cases: Cases = {
   ...readingCases,

@@ -2,12 +2,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { unzipSync, zipSync } from "fflate";
+import { shareWorkbookThread } from "../../../imports/read/xlsx/shared-thread.test-support.ts";
 import { buildWorkbook, numericCell, sheetXml } from "../../../imports/read/xlsx/workbook.test-support.ts";
 import {
   startWorldForTest,
   type World,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import { allItems } from "./import.test-support.ts";
+
+shareWorkbookThread();
 
 interface Problem {
   readonly code: string;

@@ -2,9 +2,12 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { idempotencyKeyId } from "../../../app/fixture.test-support.ts";
 import { decodeCommand, encodeCommand } from "../../../app/schema.ts";
+import { shareWorkbookThread } from "../../../imports/read/xlsx/shared-thread.test-support.ts";
 import { buildWorkbook, sheetXml } from "../../../imports/read/xlsx/workbook.test-support.ts";
 import { bodyWithLines, shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
+
+shareWorkbookThread();
 
 /** A shop with the orders 0 to 3, each of two LPs and a download. */
 async function shopWithOrders(t: TestContext) {
