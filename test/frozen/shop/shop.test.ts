@@ -31,7 +31,7 @@ import {
   withoutRemovedFields,
 } from "../listed-purchases.test-support.ts";
 import { replay, withoutRemovedTables } from "../replay.test-support.ts";
-import { kindsWithoutSuccess, listOutcomes, readViews } from "./observe.test-support.ts";
+import { kindsWithoutSuccess, listOutcomes, type Outcome, readViews } from "./observe.test-support.ts";
 import { entriesOf, readRecordings } from "./recordings.test-support.ts";
 
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
@@ -165,22 +165,29 @@ const newNeeds: Readonly<Record<number, NewNeeds>> = {
 };
 
 const recordings = readRecordings();
+const allEntries = entriesOf(recordings);
+/** Each recording continues the one before it, so one replay gives the outcomes of all. */
+let allOutcomes: readonly Outcome[] | undefined;
+let entryCount = 0;
 
-for (const [i, recording] of recordings.entries()) {
+for (const recording of recordings) {
   const { rules } = recording;
-  const entries = entriesOf(recordings.slice(0, i + 1));
+  const first = entryCount;
+  entryCount += recording.entries.length;
+  const entries = allEntries.slice(0, entryCount);
 
   test(`under rules ${rules}, every kind of command succeeds, and each command leaves its order as in the release`, () => {
-    const outcomes = listOutcomes(entries, entries.length - recording.entries.length);
+    allOutcomes ??= listOutcomes(allEntries, 0);
+    const outcomes = allOutcomes.slice(first, entries.length);
     assertSameExceptNewFields(outcomes, withoutRemovedFields(recording.outcomes), "outcomes", rules);
     assert.deepEqual(kindsWithoutSuccess(recording.kinds, outcomes), []);
   });
 
-  // The newest recording's views include the entries of the earlier ones.
-  const testViews = recording === recordings.at(-1) ? test : longTest;
-
-  // Later recordings repeat these releases' state hashes, and have the same tables.
+  // Later recordings repeat these releases' state hashes, and have the same tables and paths.
   const testHashes = rules >= 13 && rules < oldestServedRules ? fullTest : longTest;
+
+  // The newest recording's views include the entries of the earlier ones.
+  const testViews = recording === recordings.at(-1) ? test : testHashes;
 
   testHashes(
     `the shop's history up to rules ${rules} gives the release's state hashes, replies, changes and tables`,
@@ -216,7 +223,7 @@ longTest(
   "a replica admits each recorded command under its rules, loads its rows, foresees its items, and can print it",
   () => {
     const [market, stored] = [emptyMarket(), new StoredRowCache(schema)];
-    for (const batch of entriesOf(recordings).map(decodeBatch)) {
+    for (const batch of allEntries.map(decodeBatch)) {
       const command = present(batch.commands[0], "a command");
       const text = commandText(command);
       // An old recording has an empty actor, which marks a stranger only under newer rules.
