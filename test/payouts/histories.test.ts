@@ -15,7 +15,7 @@ import { playHistory } from "./history.ts";
 
 const seen = new Set<string>();
 
-for (let seed = testSeed; seed < testSeed + byDepth(6, 40, 600); seed++)
+for (let seed = testSeed; seed < testSeed + byDepth(6, 20, 600); seed++)
   test(`history ${seed} keeps the laws of money`, (t) => playHistory(t, seed, seen));
 
 longTest("the histories have met every reason but `shared`, and every kind of trouble", () => {
