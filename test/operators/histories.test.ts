@@ -36,7 +36,8 @@ for (const seed of new Set([...byDepth([], [], Object.values(regressionSeeds)), 
   test(`no unit is sold twice when a data directory is randomly copied and restored between restarts (seed ${seed})`, async (t) => {
     const world = new OperatorWorld(temporaryDirectory(t), !Object.values(regressionSeeds).includes(seed));
     await runHistory(world, seed).catch((cause: unknown) => {
-      const replay = `BAZAAR_TEST_SEED=${seed} BAZAAR_TEST_DEPTH=quick node --test test/operators/histories.test.ts`;
+      const variables = `BAZAAR_TEST_SEED=${seed} BAZAAR_TEST_DEPTH=${byDepth("quick", "standard", "full")}`;
+      const replay = `${variables} node --test --test-name-pattern 'sold twice.*seed ${seed}\\b' test/operators/histories.test.ts`;
       throw new Error([cause, ...world.trace, `To replay it: ${replay}`].join("\n"), { cause });
     });
   });

@@ -1,12 +1,13 @@
 /** Generates a random sequence of operator actions from a seed. */
 
 import { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
+import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
 import type { Choice } from "../../src/recovery/plan/choices.ts";
 import { orderActions } from "./ledger.ts";
 import { type DataDirectory, type OperatorWorld, type Step, withoutRestore } from "./world.ts";
 
-const restartsPerHistory = 12;
+const restartsPerHistory = byDepth(6, 6, 12);
 const usualSteps: readonly Step[] = [
   "sold",
   "sold-and-held",

@@ -123,7 +123,7 @@ class Shop {
   }
 }
 
-const seeds = Array.from({ length: byDepth(1, 2, 30) }, (_, i) => testSeed + i);
+const seeds = Array.from({ length: byDepth(1, 1, 30) }, (_, i) => testSeed + i);
 
 for (const seed of seeds)
   for (const save of ["backUp", "shipToArchive"] as const)

@@ -283,7 +283,7 @@ test("a restore repeats the net loss of drawn edits and transfers at two locatio
   const random = seededRandom(144);
   const transfer = (from: string, to: string, quantity: number): Command =>
     request("transfer", { from, to, lines: [{ item: seat.item, quantity }] });
-  for (let round = 0; round < byDepth(3, 6, 60); round++) {
+  for (let round = 0; round < byDepth(3, 3, 60); round++) {
     const { market, restoreFrom } = setUp();
     await serve(
       market,

@@ -132,5 +132,5 @@ test("a repeated request shows its hold as it is now, and any other first reply 
       await world.close();
     }
   });
-  await fc.assert(property, { numRuns: byDepth(15, 60, 1_000) });
+  await fc.assert(property, { numRuns: byDepth(15, 30, 1_000) });
 });

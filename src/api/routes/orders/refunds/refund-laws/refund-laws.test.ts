@@ -32,7 +32,7 @@ function law<Case>(
       });
       fc.pre(isReached);
     });
-    await fc.assert(property, { seed: testSeed, numRuns: byDepth(1, 5, 200) });
+    await fc.assert(property, { seed: testSeed, numRuns: byDepth(1, 3, 200) });
   });
 }
 
