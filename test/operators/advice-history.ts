@@ -16,6 +16,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { bazaarScriptPath, waitForExit } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
@@ -33,6 +34,8 @@ import { Terminal } from "../processes/terminal.test-support.ts";
 type Finding = DoctorReport["findings"][number];
 
 const waitMs = 90_000;
+/** Each run of `doctor` is a process, which would slow the market that it waits for. */
+const doctorPauseMs = 750;
 /** Room for a few segments of the log. A full copy of the shop's items needs more than twice as much. */
 const roomForLogBytes = 96 * 1024;
 const usualFlags = "--config bazaar.json --standalone --port 0 --console off";
@@ -121,7 +124,9 @@ class Shop {
     const ask = async (): Promise<boolean> => {
       const report: DoctorReport = JSON.parse(await this.ask("bazaar doctor --json"));
       found = report.findings.filter(({ title }) => concernedFindings.test(title));
-      return isExpected(found);
+      if (isExpected(found)) return true;
+      await sleep(doctorPauseMs);
+      return false;
     };
     await eventually(what, ask, waitMs).catch((cause: unknown) => {
       throw new Error(`Expected ${what}, but doctor says ${JSON.stringify(found)}`, { cause });

@@ -7,6 +7,7 @@ import { execFile, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { bazaar } from "../../../lab/harness/processes.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
@@ -58,7 +59,8 @@ async function untilDoctorSays(hosts: DisposableHosts, expected: RegExp): Promis
   let report = "";
   const look = async (): Promise<string | undefined> => {
     report = (await bazaar("doctor", "--data", present(hosts.running[0], "a host").data)).stdout;
-    return expected.exec(report)?.[0];
+    // Each run of `doctor` is a process, which would slow the market that it waits for.
+    return expected.exec(report)?.[0] ?? (await sleep(750, undefined));
   };
   return eventually(`${expected}`, look, 60_000).catch(({ message }: Error) =>
     assert.fail(`${message}\n${report}`),

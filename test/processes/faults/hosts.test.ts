@@ -117,6 +117,7 @@ test("a market survives being moved by backup to three hosts on etcd, losing a h
   await Promise.all([b, c, replaced].map((host) => host.stop()));
   const home = await startMarket(t, {
     catalogs: 0,
+    standalone: !isFullDepth,
     ...(await restoreForStart(returning, "--orders", isFullDepth ? "3" : "1")),
   });
   assert.equal(await exportOrdersThrough(home, "order-1", last), all);

@@ -87,7 +87,8 @@ const withoutProc = ["--mount", "sh", "-c", 'mount -t tmpfs none /proc && exec "
 const skip = spawnSync("unshare", [...withoutProc, "true"]).status !== 0 && "needs root on Linux";
 
 test("without /proc, the leaders that `bazaar torture` counts as killed have died", { skip }, async () => {
-  const flags = "torture --seed 3 --seconds 2 --clients 2 --rate 20 --faults kill-leader --json".split(" ");
+  const sizes = "--seconds 2 --clients 2 --rate 20 --frontends 1 --catalogs 0";
+  const flags = `torture --seed 3 ${sizes} --faults kill-leader --json`.split(" ");
   const { code, stdout, stderr } = await waitForExit(
     spawn("unshare", [...withoutProc, process.execPath, bazaarScriptPath, ...flags]),
   );

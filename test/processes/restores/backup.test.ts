@@ -183,7 +183,11 @@ test("`backup` overwrites an existing file only with --force, and an interrupted
   const replicas = isFullDepth ? 3 : 1;
   const restored = await bazaar("restore", file, "--data", directory, "--orders", `${replicas}`);
   assert.equal(restored.code, 0, restored.stderr);
-  const next = await startMarket(t, { catalogs: 0, prepare: (data) => renameSync(directory, data) });
+  const next = await startMarket(t, {
+    catalogs: 0,
+    standalone: replicas === 1,
+    prepare: (data) => renameSync(directory, data),
+  });
   assert.equal((await placeOrder(next, "mine")).headers.get("idempotent-replayed"), "true");
   assert.equal((await next.processes("order")).length, replicas);
 });
