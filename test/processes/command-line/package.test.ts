@@ -359,54 +359,46 @@ if (isFullDepth) {
   });
 }
 
-// Only the full test run (`npm run prove`) includes this test. It repeats the build of `npm ci`, and the tests above
-// run the same files from the tarball.
-fullTest(
-  "installing Bazaar from a git URL gives the same files as the tarball, and a market that takes an order and serves its manual",
-  async (t) => {
-    const repository = join(terminal.directory, "repository");
-    for (const name of ["bin", "deploy", "docs", "lab", "published", "scripts", "src"])
-      cpSync(join(root, name), join(repository, name), { recursive: true });
-    for (const name of globSync("{*.md,LICENSE,NOTICE,tsconfig*.json}", { cwd: root })) {
-      cpSync(join(root, name), join(repository, name));
-    }
-    // npm installs all devDependencies before it packs a git dependency. Remove those that the build does not need, to
-    // save minutes.
-    const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
-      readonly devDependencies: Readonly<Record<string, string>>;
-    };
-    const tools = Object.entries(manifest.devDependencies).filter(([name]) =>
-      /^(typescript|esbuild|preact|buffer|crc-32|dequal|events|pathe|@noble\/hashes|@types\/.*)$/.test(name),
-    );
-    const slim = { ...manifest, devDependencies: Object.fromEntries(tools) };
-    writeFileSync(join(repository, "package.json"), JSON.stringify(slim));
-    const author = "-c user.name=test -c user.email=test@localhost";
-    await terminal.run(`cd repository && git init -q && git add . && git ${author} commit -qm test`);
-    const other = new Terminal("empty");
-    t.after(() => other.close());
-    // npm installs twice, once for the build and once for the project.
-    await other.run(`npm install ${fastInstallFlags} 'git+file://${repository}'`, 2 * installTimeoutMs);
-    assert.equal(
-      listInstalledFiles(other.directory).join("\n"),
-      listInstalledFiles(terminal.directory).join("\n"),
-    );
-    assert.match(await other.run("npx --no-install bazaar --version"), /^\d+\.\d+\.\d+\n$/);
-    const up = await other.startMarket(`exec ${installedBazaar} up --port 0 --standalone`);
-    const client = new BazaarClient({ url: up.url });
-    t.after(() => client.close());
-    assert.equal((await client.order({ name: "FishCo", quantity: 1 })).kind, "placed");
-    await assertManualIsComplete(up.url, other.directory);
-    up.child.kill("SIGTERM");
-    await once(up.child, "close");
-  },
-);
+test("installing Bazaar from a git URL gives the same files as the tarball, and a market that takes an order and serves its manual", async (t) => {
+  const repository = join(terminal.directory, "repository");
+  for (const name of ["bin", "deploy", "docs", "lab", "published", "scripts", "src"])
+    cpSync(join(root, name), join(repository, name), { recursive: true });
+  for (const name of globSync("{*.md,LICENSE,NOTICE,tsconfig*.json}", { cwd: root })) {
+    cpSync(join(root, name), join(repository, name));
+  }
+  // npm installs all devDependencies before it packs a git dependency. Remove those that the build does not need, to
+  // save minutes.
+  const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
+    readonly devDependencies: Readonly<Record<string, string>>;
+  };
+  const tools = Object.entries(manifest.devDependencies).filter(([name]) =>
+    /^(typescript|esbuild|preact|buffer|crc-32|dequal|events|pathe|@noble\/hashes|@types\/.*)$/.test(name),
+  );
+  const slim = { ...manifest, devDependencies: Object.fromEntries(tools) };
+  writeFileSync(join(repository, "package.json"), JSON.stringify(slim));
+  const author = "-c user.name=test -c user.email=test@localhost";
+  await terminal.run(`cd repository && git init -q && git add . && git ${author} commit -qm test`);
+  const other = new Terminal("empty");
+  t.after(() => other.close());
+  // npm installs twice, once for the build and once for the project.
+  await other.run(`npm install ${fastInstallFlags} 'git+file://${repository}'`, 2 * installTimeoutMs);
+  assert.equal(
+    listInstalledFiles(other.directory).join("\n"),
+    listInstalledFiles(terminal.directory).join("\n"),
+  );
+  assert.match(await other.run("npx --no-install bazaar --version"), /^\d+\.\d+\.\d+\n$/);
+  const up = await other.startMarket(`exec ${installedBazaar} up --port 0 --standalone`);
+  const client = new BazaarClient({ url: up.url });
+  t.after(() => client.close());
+  assert.equal((await client.order({ name: "FishCo", quantity: 1 })).kind, "placed");
+  await assertManualIsComplete(up.url, other.directory);
+  up.child.kill("SIGTERM");
+  await once(up.child, "close");
 
-// This test comes last, because it breaks the shared installation.
-test("a package that was installed without being built says how to install it again", async () => {
-  // An installation from a git URL with `--ignore-scripts` leaves the package without `dist`.
-  rmSync(join(terminal.directory, "node_modules/bazaar/dist"), { recursive: true });
+  // Simulate an installation with `--ignore-scripts`, which leaves the package without `dist`.
+  rmSync(join(other.directory, "node_modules/bazaar/dist"), { recursive: true });
   assert.match(
-    await terminal.run("npx --no-install bazaar up 2>&1 || test $? -eq 2"),
+    await other.run("npx --no-install bazaar up 2>&1 || test $? -eq 2"),
     /^bazaar was installed without being built.*ignore-scripts/,
   );
 });
