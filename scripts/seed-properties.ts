@@ -6,4 +6,4 @@ import * as fc from "fast-check";
 import { byDepth } from "../src/lib/depth.test-support.ts";
 import { testSeed } from "./test-seed.ts";
 
-fc.configureGlobal({ ...fc.readConfigureGlobal(), seed: testSeed, numRuns: byDepth(25, 100) });
+fc.configureGlobal({ ...fc.readConfigureGlobal(), seed: testSeed, numRuns: byDepth(25, 50, 100) });

@@ -8,11 +8,11 @@ import { createServer, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
 import {
   startWorldForTest,
   statusAndReason,
+  until,
   type World,
   withIdempotencyKey,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
@@ -30,15 +30,6 @@ interface Webhook {
   readonly secret?: string;
   readonly error?: string;
   readonly overlapEndsAt?: string;
-}
-
-/** Pauses between its checks, because deliveries and their reports take seconds. */
-async function until(what: string, holds: () => boolean): Promise<void> {
-  const limitMs = performance.now() + 20_000;
-  while (!holds()) {
-    assert.ok(performance.now() < limitMs, `never came about: ${what}`);
-    await sleep(2);
-  }
 }
 
 async function addWebhook(world: World, url: string, headers = {}): Promise<Webhook> {
