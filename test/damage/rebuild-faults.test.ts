@@ -74,7 +74,7 @@ function withSteps(t: TestContext, onStep: (step: string) => void, work: () => u
 // A crashed market has its rows only in SQLite's write-ahead log.
 for (const folder of byDepth(
   ["format-14-crashed"],
-  ["format-14-crashed"],
+  ["format-14-crashed", "format-3"],
   ["format-14-crashed", "format-1-crashed", "format-3", "format-14"],
 ))
   test(`a kill before any step of the rebuild of ${folder} leaves a whole database`, (t) => {

@@ -61,7 +61,7 @@ interface Trial {
   draw<T>(choices: readonly T[]): T;
 }
 
-const drawnFaults = byDepth(2, 2, 20);
+const drawnFaults = byDepth(2, 3, 20);
 /** The systems that also run beyond the 10,000 events of a recording, which is the costly part. */
 const floodedSystems = byDepth<readonly System[]>(["asterix"], ["asterix", "bazaar"], systems);
 const settleTimeoutMs = 60_000;

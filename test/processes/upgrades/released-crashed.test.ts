@@ -23,18 +23,9 @@ import {
 } from "../released.test-support.ts";
 
 const formats = Array.from({ length: 14 }, (_, i): ReleasedFormat => `${i + 1}-crashed`);
+/** Their rules decide the recorded requests as those of formats 3 and 12 do, so only the full depth starts them. */
+const repetitiveFormats: readonly ReleasedFormat[] = ["4-crashed", "11-crashed"];
 const previousFormat: ReleasedFormat = "14-crashed";
-/**
- * Below the full depth, only these are started: the first format, those of 1.0 and 2.0, and two that released.test.ts
- * does not start. Format 4 decides the requests as format 3 does. test/frozen replays the rules of all formats.
- */
-const alwaysStarted: readonly ReleasedFormat[] = [
-  "1-crashed",
-  "3-crashed",
-  "5-crashed",
-  "13-crashed",
-  previousFormat,
-];
 const replicas = ["order-1", "order-2", "order-3"];
 
 function open(t: TestContext, format: ReleasedFormat, damage: (data: string) => void): Promise<Market> {
@@ -64,7 +55,7 @@ for (const format of formats) {
     );
   });
 
-  if (!isFullDepth && !alwaysStarted.includes(format)) continue;
+  if (!isFullDepth && repetitiveFormats.includes(format)) continue;
 
   test(`format ${format} answers as its release did, with one database behind the log, one lost, and one replica missing`, async (t) => {
     const lock = { release: (): void => undefined };

@@ -86,13 +86,13 @@ function unpack(t: TestContext, format: ReleasedFormat, name: "data" | "archive"
   return directory;
 }
 
-/** Compares a restore with the release's own database. Starts are costly, so formats before the last answer only at the full depth. */
+/** Compares a restore with the release's own database. Starts are costly, so formats before the last two answer only at the full depth. */
 async function assertRestores(t: TestContext, source: string, format: ReleasedFormat): Promise<void> {
   const restored = await restore(t, source);
   const [rows, releasedRows] = [readOrderRows(restored), readOrderRows(unpack(t, format, "data"))];
   assert.equal(rows.length, releasedRows.length);
   for (const [i, row] of rows.entries()) assert.partialDeepStrictEqual(row, releasedRows[i]);
-  if (!isFullDepth && format !== releases.at(-1)?.format) return;
+  if (!isFullDepth && !releases.slice(-2).some((each) => each.format === format)) return;
   const market = await startMarket(t, {
     standalone: true,
     words: releases.find((each) => each.format === format)?.flags ?? [],
