@@ -48,7 +48,7 @@ export type Remedy = "record" | "mark-refunded" | "try-again" | "looked" | "sett
 type Advice = readonly [sentence: string, ...remedies: Remedy[]];
 
 const refundAdvice: Readonly<Record<"program" | "staff" | "unset", Advice>> = {
-  program: ["Leave that to your payout program."],
+  program: ["Leave that to your payout program, which must record it here."],
   staff: [
     "Refund it there, unless your provider already shows it, and then mark it as refunded.",
     "mark-refunded",

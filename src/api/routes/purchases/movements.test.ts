@@ -243,7 +243,7 @@ test("in drawn movements, a reader that knows only `payment-changed` sees how ea
 });
 
 test("a request that could be read in two ways is refused, and one of release 2.0 is told the new step", async (t) => {
-  const { refused, buy, cashBook } = await moneyShop(t);
+  const { ok, refused, buy, cashBook } = await moneyShop(t);
   await buy({ reference: "pi_1" });
   const [cup, movement] = [{ name: "Cup", quantity: 1 }, { method: "cash" }];
   const exchange = { return: lines, lines: [cup] };
@@ -273,6 +273,11 @@ test("a request that could be read in two ways is refused, and one of release 2.
     (await refused("forbidden", "POST /orders/0/purchase/outcome", { version: 1 })).message,
     /client of 3\.0/,
   );
+  assert.match(
+    (await refused("malformed", "PATCH /orders/0", { metadata: { payout: "failed" } })).message,
+    /^metadata cannot set "payout".*movements/,
+  );
+  await ok("PATCH /orders/0", { metadata: { payout: null } });
   assert.deepEqual(await cashBook(), []);
 });
 

@@ -25,11 +25,11 @@ const notFound = [
 const movementAdvice: Readonly<Record<MovementRefusal["obstacle"], readonly [string, string?]>> = {
   "exceeds-debt": [
     "That is more than is owed: the amount can be at most {amount}. If more has really come in, confirm that it is more than was owed. If more has gone out, as in a chargeback, record the rest as a refund.",
-    'To confirm a surplus, record a movement with "overpaid": true.',
+    'To confirm a surplus, record a movement with "overpaid": true. If the debt was written off, take that movement back first.',
   ],
   "provider-refunds": [
     "You can pay at most {amount} yourself. The payment provider refunds the rest, or has done so.",
-    'To pay a whole refund yourself before the provider does, correct it with "paidElsewhere": true.',
+    'To pay a whole refund yourself before the provider does, correct it with "paidElsewhere": true. If a refund that is recorded as made has failed, take that movement back first.',
   ],
   "exceeds-received": [
     "That would hand back more than the {amount} that you hold for this purchase. Record the refund alone, and then pay what you owe.",

@@ -76,7 +76,7 @@ const replacedByTakesBack = optional(
     "Always refused. Use `takesBack`.",
     field({ not: {} }, () =>
       invalid(
-        '"correction" and "formerMethod" are gone; send the wrong movement\'s id as "takesBack", with the right "amountMinor" and "method" if there are any',
+        'is gone; send the wrong movement\'s id as "takesBack", with the right "amountMinor" and "method" if there are any',
       ),
     ),
   ),

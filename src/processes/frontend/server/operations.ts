@@ -277,7 +277,7 @@ function unknownPathAdvice(path: string, resource: string, ofDialect: string | u
 /** The payout program of release 2.0 retries every error but a 403. */
 const outdatedPayoutProgram = problem(
   "forbidden",
-  'This payout program was written for Bazaar 2.0, and pays nothing any more. Install the client of 3.0, and pass runPayouts the adapter from "bazaar-client/stripe". The manual\'s page on refunds describes other adapters. To mark a refund as made, use POST /orders/{number}/movements.',
+  'This payout program was written for Bazaar 2.0, and pays nothing any more. Install the client of 3.0, and pass runPayouts the adapter from "bazaar-client/stripe". The manual\'s page on refunds describes other adapters. If you copied the example shop, copy it again. To mark a refund as made, use POST /orders/{number}/movements.',
 );
 
 /** An error repeats a path up to this length, which leaves room for a hold's id. */

@@ -112,6 +112,15 @@ const correctionBody = convert(
     withOnePart({ ...body, freedPaidElsewhere, ...(reallocate && { reallocate }) }),
 );
 
+/** A program of 2.0 reports a failed refund in this key, and would believe that staff are told. */
+const orderMetadataChange = convert(metadataChangeField, (pairs) =>
+  pairs.some(({ key, value }) => key === "payout" && value !== null)
+    ? invalid(
+        'cannot set "payout", which no longer alerts staff; a refund stays in GET /purchases until you record it with POST /orders/{number}/movements',
+      )
+    : pairs,
+);
+
 export const api = featureApi({
   routes: [
     route("PATCH /orders/:number", {
@@ -119,7 +128,7 @@ export const api = featureApi({
       summary:
         "Change an order's metadata. The keys that you leave out keep their values, and the value `null` removes a key.",
       body: annotate(
-        object("a change of an order", { metadata: metadataChangeField, ...orderChangeFields }),
+        object("a change of an order", { metadata: orderMetadataChange, ...orderChangeFields }),
         {
           title: "OrderChange",
           examples: [{ metadata: { note: "Wrap it as a gift." } }],
