@@ -25,7 +25,7 @@ export function evidenceParts(version: string): Parts {
   return {
     peers: "bench/run.ts --plot docs/plots/ratios.svg",
     failover: "bench/failover/run.ts --profile",
-    "host-failover": "bench/failover/run.ts --log etcd --log postgres --faults 3 --against 1.0",
+    "host-failover": "bench/failover/run.ts --log etcd --log postgres --faults 10",
     experiments: "scripts/plots.ts",
     "long-sale": "bench/long-sale/run.ts --plot docs/plots/long-sale.svg",
     reads: "bench/reads/run.ts --keep data-reads --short",

@@ -38,6 +38,7 @@ function headline(evidence: Evidence): readonly string[] {
     `[A killed leader](docs/reference/measurements.md#failover) pauses orders for ${gap("this checkout")} ms under load (the median). In the same run, three etcd members with default settings paused for ${gap("etcd, 3 members")} ms.`,
     `[Checkouts of one item](docs/reference/measurements.md#results), each stored three times, have ${ratio("checkouts", redis)} times the rate of Redis with a Lua script, \`appendfsync always\` and three copies, and ${ratio("checkouts", postgres)} times that of PostgreSQL with a synchronous standby.`,
     `Plain orders have ${ratio("orders", redis)} times the rate of that Redis, and ${ratio("orders", postgres)} times that of that PostgreSQL.`,
+    "That Redis answers before a replica has saved the order, and does not replace a failed primary. A replica that you promote may lack answered orders.",
     `[A sale of a million checkouts](docs/reference/measurements.md#a-long-sale) took ${peakMiB(evidence)} MiB of memory at its peak, for all processes together.`,
   ];
   const list = bullets.map((bullet) => `- ${bullet}`).join("\n");
@@ -98,11 +99,10 @@ function hostFailover(evidence: Evidence): readonly string[] {
   const rows = findPlainTable(evidence("host-failover").output, "Gaps on three hosts");
   const cellsOf = (own: Row): readonly string[] => {
     const { log = "", market = "", fault = "" } = own;
-    const base = findRow(rows, { log, market, fault, system: "base version" });
     const rest = ["→ new leader", "→ first answer", "failed"].map((column) => own[column] ?? "");
-    return [log, market, fault, `${base.p50} / ${base.max}`, `${own.p50} / ${own.max}`, ...rest];
+    return [log, market, fault, `${own.p50} / ${own.max}`, ...rest];
   };
-  const head = ["log", "market", "fault", "version 1.0", "this version", "until a replica leads"];
+  const head = ["log", "market", "fault", "gap", "until a replica leads"];
   const own = rows.filter(({ system }) => system === "this checkout");
   return [
     markdownTable([...head, "from then until an answer", "failed requests"], own.map(cellsOf)),
