@@ -61,7 +61,7 @@ function scan(orders: readonly OrderState[]) {
 
 test("after each few changes, the store finds the purchases that a scan finds to need staff, and no others", async (t) => {
   let [droppedCount, wokenCount, sharingCount] = [0, 0, 0];
-  for (let seed = testSeed; seed < testSeed + byDepth(2, 60); seed++) {
+  for (let seed = testSeed; seed < testSeed + byDepth(2, 10, 60); seed++) {
     const [shop, model, database] = [drawnShop(seed), new MemoryStore(), createMemoryDatabase()];
     t.after(() => database.close());
     const write = entriesWriter(database);

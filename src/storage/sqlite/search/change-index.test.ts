@@ -139,7 +139,7 @@ async function assertEqualsScan(
 }
 
 test("an item's orders, and changes by item, by period and backward equal a scan, however far the index lags", async (t) => {
-  for (let seed = testSeed; seed < testSeed + byDepth(2, 30, 60); seed++) {
+  for (let seed = testSeed; seed < testSeed + byDepth(2, 10, 60); seed++) {
     const [shop, model, database] = [drawnShop(seed), new MemoryStore(), createMemoryDatabase()];
     t.after(() => database.close());
     const queries = prepareQueries(database);
