@@ -121,8 +121,9 @@ export async function queueAndBuy(
   let place = await pollQueue(earlier);
   if (temper === "greedy") await Promise.all(clients.ports.map((port) => pollQueue(undefined, port)));
   place = await awaitTurn(place, temper);
-  if (temper === "sleeps" && place.status === "admitted") {
-    await store.waitRandomTime(1_200 * admissionSeconds, 900 * admissionSeconds);
+  if (temper === "sleeps" && place.status === "admitted" && !clients.isStopped) {
+    // The end of the faults does not shorten this sleep, because few admissions can expire before it.
+    await http.wait(schedule.between(900 * admissionSeconds, 1_600 * admissionSeconds));
     await tryToTakeUnit({ ticket: place.ticket });
     place = await awaitTurn(await pollQueue(place.ticket), temper);
   }

@@ -15,6 +15,7 @@ import type {
   EarliestAdmission,
   FeedChange,
   HoldOrOrder,
+  ItemReply,
   Line,
   LoggedCommand,
   Recording,
@@ -73,7 +74,8 @@ export class LowStockItemsModel {
   /** The log position at which each waiting-list entry's customer began to wait, keyed by the entry's id. */
   readonly #entryRanks = new Map<string, number>();
   readonly #orders = new Map<number, HoldOrOrder>();
-  readonly #retiredItems = new Set<string>();
+  /** The items that were edited, each in its newest state. */
+  readonly #editedItems = new Map<string, ItemReply>();
 
   get tick(): number {
     return this.ticksMs.length;
@@ -96,7 +98,7 @@ export class LowStockItemsModel {
   customerMayBuy(lines: readonly Line[], customer: string | undefined): boolean {
     return lines.every(({ name }) => {
       const { product, maxPerCustomer } = scarceItems[name] ?? {};
-      if (this.#retiredItems.has(name)) return false;
+      if (this.#editedItems.get(name)?.retired) return false;
       if (maxPerCustomer === undefined) return true;
       const owned = [...this.holds.values(), ...this.#orders.values()]
         .filter((each) => each.customer === customer && ["active", "filled"].includes(each.status))
@@ -104,6 +106,12 @@ export class LowStockItemsModel {
       const counts = (other: string): boolean => (scarceItems[other]?.product ?? other) === (product ?? name);
       return countMatchingUnits([...owned, ...lines], counts) <= maxPerCustomer;
     });
+  }
+
+  isRepriced(lines: readonly Line[]): boolean {
+    return lines.some(
+      ({ name, priceMinor }) => (this.#editedItems.get(name)?.priceMinor ?? priceMinor) !== priceMinor,
+    );
   }
 
   canSell(lines: readonly Line[], customer: string | undefined): boolean {
@@ -156,7 +164,7 @@ export class LowStockItemsModel {
     if (hold !== undefined) this.holds.set(hold.id, hold);
     if (kind === "order-cancelled") this.#orders.delete(order?.number ?? -1);
     else if (order?.customer !== undefined) this.#orders.set(order.number, { ...order, status: "filled" });
-    if (item !== undefined) this.#retiredItems[item.retired === true ? "add" : "delete"](item.name);
+    if (item !== undefined) this.#editedItems.set(item.name, item);
     if (sale !== undefined) this.#applySale(sale, change.position);
   }
 

@@ -2,7 +2,8 @@
  * Checks that each payment ends as one order or one refund, however late and however often its callback comes.
  *
  * The order must have the prices of the hold. A late payment must be refunded if, and only if, the hold's units cannot
- * be taken again because of the stock, a purchase limit, a waiting list or a newer sale.
+ * be taken again because of the stock, a purchase limit, a waiting list or a newer sale. A released hold's payment may also
+ * be refunded for a new price, which the previous release's rules do not do.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { LowStockItemsModel, ReplayChecker } from "./model-market.ts";
@@ -83,7 +84,7 @@ export function paymentChecker(
     if (!market.hasStock(lines)) return reached("a refund was due for want of stock");
     if (!market.customerMayBuy(lines, customer))
       return reached("a refund was due for a limit or a retired item");
-    if (wouldOvertakeSaleQueue(hold)) return;
+    if (wouldOvertakeSaleQueue(hold) || (hold.status === "released" && market.isRepriced(lines))) return;
     assertRule(
       satisfiableCompetingEntries(market, lines).length > 0,
       "a refund is due although the units are free",

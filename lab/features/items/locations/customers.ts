@@ -103,7 +103,7 @@ export function createCustomers(shop: LinkedItemsContext): (client: number) => P
     };
     const confirm = async ({ version = 1, lines = [] }: LinkedAnswer = {}): Promise<void> => {
       const totalMinor = sum(lines.map(({ quantity, priceMinor }) => quantity * priceMinor));
-      const wrongTotal = { version, totalMinor: totalMinor - 1 };
+      const wrongTotal = { version, totalMinor: Math.abs(totalMinor - 1) };
       const expected = schedule.pick([
         {},
         { totalMinor },
